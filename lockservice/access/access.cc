@@ -7,6 +7,7 @@
 
 #include "lockservice/access/logins.h"
 #include "lockservice/access/secrets.h"
+#include "lockservice/objects/leases/upkeep.h"
 #include "net/address.h"
 
 namespace lockservice {
@@ -82,6 +83,18 @@ std::optional<Demand> DemandOfRemoval(const Caller& caller, const Operation& ope
       demand.needs.push_back({Right::kAdminister, Reach::kName, deletion->span.first});
   }
   return demand;
+}
+
+// 0 if the call removes something else.
+paxos::SessionId SessionRemovedBy(const LeaseCall& call) {
+  if (const auto* close = std::get_if<CloseLease>(&call.action)) return close->lease;
+  const auto* opaque = std::get_if<detail::OpaqueAction>(&call.action);
+  if (opaque == nullptr) return {};
+  const auto action = paxos::Decode<detail::UpkeepAction>(opaque->bytes);
+  if (!action) return {};
+  if (const auto* expire = std::get_if<detail::ExpireLease>(&*action)) return expire->lease;
+  const auto* revoke = std::get_if<detail::RevokeIfIdle>(&*action);
+  return revoke != nullptr ? revoke->session : paxos::SessionId{};
 }
 
 AuditEntry EntryFor(const Caller& caller, const Demand& demand) {
@@ -278,7 +291,12 @@ std::unique_ptr<AuditedCall> Access::Follow(const Caller& caller, const Operatio
   const auto* breaking = std::get_if<Break>(&operation);
   if (options_.audit == nullptr || (caller.is_server && caller.door == Door::kNative))
     return nullptr;
-  if (const auto removal = DemandOfRemoval(caller, operation)) return Follow(caller, *removal);
+  if (const auto removal = DemandOfRemoval(caller, operation)) {
+    std::unique_ptr<AuditedCall> followed = Follow(caller, *removal);
+    if (followed != nullptr)
+      followed->set_session(SessionRemovedBy(std::get<LeaseCall>(operation)));
+    return followed;
+  }
   if (breaking == nullptr) {
     if (options_.audit->scope() != AuditScope::kAll) return nullptr;
     std::unique_ptr<AuditedCall> followed = Follow(caller, DemandOf(operation));

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <variant>
 
+#include "lockservice/objects/force.h"
 #include "net/peers/news.h"
 
 namespace lockservice {
@@ -68,6 +69,19 @@ std::string AuditLine(const AuditEntry& entry) {
   return boost::json::serialize(line);
 }
 
+void AuditLog::RecordForce(const detail::Force& force) {
+  for (const auto& [name, session, token] : force.ended) {
+    Record({.user = force.caller.user,
+            .door = force.door,
+            .remote = force.caller.address,
+            .action = "force",
+            .names = {name},
+            .outcome = "done",
+            .session = session,
+            .token = token});
+  }
+}
+
 void AuditLog::RecordRefusal(AuditEntry entry) {
   entry.outcome = "refused";
   Kind kind{entry.user, entry.door, paxos::net::HostOf(entry.remote), entry.action};
@@ -106,7 +120,7 @@ void AuditedCall::End(const paxos::Result<OperationReply>& reply) {
   if (const auto* leased = std::get_if<Leased>(&*reply)) {
     const bool has_freed_nothing = leased->lease == LeaseId{} && leased->count == 0;
     if (has_freed_nothing && !has_empty_reply_) return End("failed", Name(LockError::kNotHeld));
-    entry_.session = leased->lease;
+    if (leased->lease != LeaseId{}) entry_.session = leased->lease;
     if (leased->taken) entry_.token = leased->taken->token;
   }
   if (const auto* edited = std::get_if<Edited>(&*reply);

@@ -1,6 +1,6 @@
-// The audit log: one line of JSON for each refusal, break, backup, reload and change of
-// members, and if wanted for each take, release and write. docs/operate/security.md lists
-// the fields.
+// The audit log: one line of JSON for each refusal, break, use of force, backup, reload and change
+// of members, and if wanted for each take, release and write. docs/operate/security.md lists the
+// fields.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +16,9 @@
 #include "paxos/result.h"
 
 namespace lockservice {
+namespace detail {
+struct Force;
+}  // namespace detail
 
 // Texts may hold any bytes, and are cut if they are long.
 struct AuditEntry {
@@ -47,6 +50,8 @@ class AuditLog {
   [[nodiscard]] AuditScope scope() const { return scope_; }
 
   void Record(const AuditEntry& entry) { write_(AuditLine(entry)); }
+  // One line for each hold that has ended.
+  void RecordForce(const detail::Force& force);
   // Between two calls of Summarize, only the first refusal for each user, door, host and action is
   // written, and only for a hundred of those. The others are counted.
   void RecordRefusal(AuditEntry entry);
@@ -72,6 +77,7 @@ class AuditedCall {
   AuditedCall& operator=(const AuditedCall&) = delete;
 
   void set_session(paxos::SessionId session) { entry_.session = session; }
+  [[nodiscard]] paxos::SessionId session() const { return entry_.session; }
   void set_names(std::vector<std::string> names) { entry_.names = std::move(names); }
   // Otherwise a Leased without a lease and a count says that nothing was freed.
   void set_has_empty_reply() { has_empty_reply_ = true; }

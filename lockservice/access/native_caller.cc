@@ -6,6 +6,7 @@
 #include "lockservice/access/renewals.h"
 #include "lockservice/access/secrets.h"
 #include "lockservice/reason.h"
+#include "lockservice/server/inventory.h"
 
 namespace lockservice {
 namespace {
@@ -147,18 +148,34 @@ void NativeCaller::ClearRenewal(const Request& request, Clearance& clearance) {
   unanswered_.insert_or_assign(request.id, is_permitted ? checked : Checked{*session});
 }
 
+bool NativeCaller::AdministersSessionOfAnother(paxos::SessionId session) const {
+  if (state_ == nullptr || !access_.rules() || !access_.RightsOf(*caller_).administers)
+    return false;
+  const std::optional<paxos::Nonce> nonce = state_->sessions().nonce(session);
+  return nonce && OwnerIn(*nonce).value_or(owner_) != owner_;
+}
+
 // An entry that is pushed out is written with an unknown outcome, so no request goes without a
 // line.
 void NativeCaller::Follow(const Request& request) {
   if (caller_->is_server) return;
-  std::unique_ptr<AuditedCall> audited;
-  if (const auto* call = std::get_if<CallRequest>(&request.body)) {
-    audited = access_.Follow(*caller_, call->operation);
-  } else if (std::holds_alternative<CloseRequest>(request.body)) {
-    audited = access_.Follow(*caller_, DemandOf(request.body));
+  const auto* call = std::get_if<CallRequest>(&request.body);
+  if (call == nullptr && !std::holds_alternative<CloseRequest>(request.body)) return;
+  const paxos::SessionId session = *SessionUsedBy(request.body);
+  std::unique_ptr<AuditedCall> audited = call != nullptr
+                                             ? access_.Follow(*caller_, call->operation)
+                                             : access_.Follow(*caller_, DemandOf(request.body));
+  if (audited == nullptr && AdministersSessionOfAnother(session)) {
+    Demand demand = call != nullptr ? DemandOf(call->operation) : DemandOf(request.body);
+    if (demand.audited == Audited::kWithAll) demand.audited = Audited::kAlways;
+    audited = access_.Follow(*caller_, demand);
   }
   if (audited == nullptr) return;
-  audited->set_session(*SessionUsedBy(request.body));
+  const bool removes_another = audited->session() != paxos::SessionId{};
+  if (!removes_another) audited->set_session(session);
+  if (state_ != nullptr && (removes_another || call == nullptr))
+    audited->set_names(
+        detail::Inventory(state_->locks(), state_->sessions()).LocksOf(audited->session()));
   if (audited_.size() >= kAuditedCallsMax) audited_.erase(audited_.begin());
   audited_.insert_or_assign(request.id, std::move(audited));
 }

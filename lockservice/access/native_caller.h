@@ -54,6 +54,7 @@ class NativeCaller {
   Clearance ClearByRules(RequestBody& body);
   void ClearRenewal(const Request& request, Clearance& clearance);
   void ReviewGrant(OutgoingResponse& response);
+  [[nodiscard]] bool AdministersSessionOfAnother(paxos::SessionId session) const;
   void Follow(const Request& request);
   void ReviewOwn(RequestId id, ResponseBody& body);
   void ReviewOfSessions(RequestId id, paxos::ServerAnswer& answer);

@@ -104,7 +104,8 @@ class Gateway {
   // may wait is withdrawn after `wait_max`, and then gets Denied with Denial::kBusy. Bounds of the
   // table come as kOverloaded, and not as a LockError.
   //
-  // A new lease gets the caller as its origin (objects/origin.h).
+  // A new lease gets the caller as its origin (objects/origin.h). A FreeHeld that comes with a
+  // tenant is recorded as force (objects/force.h), whoever holds the lock.
   //
   // If an OpenLease with a take is granted after a wait, or its answer is late, the gateway renews
   // the lease before it answers. So Leased::ttl is the whole TTL, and it began at most LatenessMax

@@ -34,6 +34,10 @@ class Protection {
   // Notes in the audit log that a file was read again.
   void AuditReload(const std::string& path, const paxos::Status& reloaded);
 
+  void AuditForce(const detail::Force& force) {
+    if (audit_) audit_->RecordForce(force);
+  }
+
   [[nodiscard]] std::shared_ptr<paxos::net::Tls> tls() const { return tls_; }
   [[nodiscard]] bool admits_plain() const { return flags_.insecure; }
   [[nodiscard]] Access& access() { return access_; }

@@ -115,6 +115,10 @@ class Lockd final {
         loop_(runtime, shell_.transport(), server_, ClientPortOf(plan, protection)),
         meters_(runtime, server_, shell_),
         upkeep_(runtime, server_.node(), plan) {
+    // Every server applies the command, and replays it at a start. One line is enough.
+    server_.TellForceTo([this](const detail::Force& force) {
+      if (server_.node().replica().IsLeading()) protection_.AuditForce(force);
+    });
     server_.node().SliceBy(paxos::net::Slices{});
     loop_.WhenCuttingOff([](const std::string& line) { spdlog::warn("client {}", line); });
     loop_.NameNodes([this](paxos::NodeId node) { return shell_.NameOf(node); });

@@ -16,6 +16,7 @@
 //      7       9     contenders that wait, expiry marks for keys, a reserve for the keys of locks,
 //                    and the opaque actions and queries
 //             10     the verdict in a status, and ties (paxos/session/tie.h)
+//      8             the history says who has ended another client's hold (force.h)
 //
 // A release adds at most one level of each kind.
 #pragma once
@@ -31,8 +32,9 @@ inline constexpr std::uint32_t kOriginsLevel = 4;
 inline constexpr std::uint32_t kKeysLevel = 5;
 inline constexpr std::uint32_t kHoldersLevel = 6;
 inline constexpr std::uint32_t kContendersLevel = 7;
+inline constexpr std::uint32_t kForceLevel = 8;
 // The highest machine level that this version understands.
-inline constexpr std::uint32_t kLockTableLevel = kContendersLevel;
+inline constexpr std::uint32_t kLockTableLevel = kForceLevel;
 
 namespace detail {
 // The client level that can carry the operations of a machine level.

@@ -83,6 +83,10 @@ struct Execute {
   std::optional<OperationReply> operator()(Traced& traced) const {
     const bool is_of_lease = std::holds_alternative<LeaseCall>(traced.operation);
     const paxos::SessionId session = is_of_lease ? LeaseId{call.index.value()} : call.session;
+    if (is_of_lease && call.levels.machine >= kForceLevel) {  // [U1]
+      const auto& inner = std::get<LeaseCall>(traced.operation);
+      if (detail::MayBeForce(inner)) table.locks.force() = detail::Force::Of(inner, traced.origin);
+    }
     table.locks.origins().Add(session, std::move(traced.origin));
     std::optional<OperationReply> reply = std::visit(*this, traced.operation);
     if (is_of_lease && !table.leases.IsAlive(session)) table.locks.origins().OnSessionEnd(session);
@@ -210,6 +214,10 @@ void LockTable::BeforeCommand(const paxos::ApplyContext& context) {
 paxos::CallOutcome LockTable::Apply(const paxos::CallContext& context, std::string_view payload) {
   BeforeCommand({context.index, context.log_time, context.levels});
   const std::optional<OperationReply> reply = ReadAndExecute({*parts_, context}, payload);
+  if (std::optional<detail::Force>& force = parts_->locks.force()) {
+    if (on_force_ && !force->ended.empty()) on_force_(*force);
+    force.reset();
+  }
   // A call that waits has made no lock freer, and must not be answered late by its own command.
   if (!reply) return {};
   if (detail::LacksRoomForKeys(*reply) || detail::LacksRoomForLocks(*reply)) ++refusals_;
@@ -408,7 +416,7 @@ paxos::Status LockTable::Restore(std::string_view snapshot) {
   paxos::BinaryReader reader(snapshot.substr(has_layout ? kLayoutFollows.size() : 0));
   std::uint32_t layout = kObjectsLevel;
   if (has_layout) reader.Read(layout);
-  if (reader.ok() && (layout < kObjectsLevel || layout > kLockTableLevel))
+  if (reader.ok() && (layout < kObjectsLevel || layout > kContendersLevel))
     return {paxos::ErrorCode::kForeign, "restore locks: layout " + std::to_string(layout)};
   auto parts = std::make_unique<LockTableParts>(parts_->options);
   const char* flaw =

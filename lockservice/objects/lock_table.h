@@ -8,10 +8,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "lockservice/objects/event_log.h"
@@ -27,7 +29,9 @@ struct LockTableParts;
 namespace detail {
 class Inventory;
 class KeyStore;
+struct Force;
 struct RedisMaster;
+using OnForce = std::function<void(const Force&)>;
 
 // For an OperationReply or a CallResult.
 bool LacksRoomForKeys(const auto& reply) {
@@ -69,6 +73,9 @@ class LockTable final : public paxos::SessionStateMachine {
   paxos::Status Restore(std::string_view snapshot) override;
   [[nodiscard]] std::unique_ptr<paxos::SessionStateMachine> MakeEmpty() const override;
   void Swap(paxos::SessionStateMachine& other) override;
+
+  // `tell` hears of each call that has ended holds by force (force.h), also in a replay.
+  void TellForceTo(detail::OnForce tell) { on_force_ = std::move(tell); }
 
   // An empty table grants tokens above `last` (S24).
   void GoOnFrom(Token last);
@@ -129,6 +136,7 @@ class LockTable final : public paxos::SessionStateMachine {
 
   std::unique_ptr<LockTableParts> parts_;
   std::uint64_t refusals_ = 0;
+  detail::OnForce on_force_;
 };
 
 }  // namespace lockservice

@@ -22,7 +22,8 @@ namespace lockservice {
 using paxos::EndOf;
 using paxos::EventPosition;
 
-// A hold begins with kGranted, and ends with one of the four kinds that follow it.
+// A hold begins with kGranted, and ends with one of the four kinds that follow it. If another
+// client has ended the hold, the `data` of that event says who (force.h).
 enum class Change : std::uint8_t {
   kGranted,    // `data` is the note, cut to kBusyNoteBytesMax
   kReleased,   // or its session was closed

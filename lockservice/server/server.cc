@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "lockservice/member_rules.h"
+#include "lockservice/objects/leases/upkeep.h"
 #include "lockservice/server/checks.h"
 #include "lockservice/server/clearance.h"
 #include "lockservice/server/inventory.h"
@@ -176,7 +177,12 @@ void Server::On(const Asker& asker, OpenRequest open) {
 void Server::AddOrigin(ConnectionId connection, CallRequest& call) const {
   const bool needs_origin = TakesForItsSession(call.operation) ? !locks_.HasOrigin(call.session)
                                                                : OpensNativeLease(call.operation);
-  if (!needs_origin || node().replica().learner().position().levels.machine < kOriginsLevel) return;
+  const auto* lease = std::get_if<LeaseCall>(&call.operation);
+  const bool is_force = lease != nullptr && detail::ExpiresALease(*lease);
+  if (!needs_origin && !is_force) return;
+  if (node().replica().learner().position().levels.machine <
+      (is_force ? kForceLevel : kOriginsLevel))
+    return;
   if (const auto origin = origins_.find(connection); origin != origins_.end())
     call.operation = detail::WithOrigin(std::move(call.operation), origin->second);
 }

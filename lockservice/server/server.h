@@ -97,6 +97,8 @@ class Server final : private paxos::SessionServerEvents {
   // Where the client on this connection comes from. The log gets it with the first call of each
   // session that takes a lock, so an origin costs no command of its own.
   void SetOrigin(ConnectionId connection, Origin origin);
+  // See LockTable::TellForceTo.
+  void TellForceTo(detail::OnForce tell) { locks_.TellForceTo(std::move(tell)); }
   void OnDisconnect(ConnectionId connection) {
     origins_.erase(connection);
     calls_.OnDisconnect(connection);

@@ -394,6 +394,24 @@ TEST(ProtocolGoldenTest, TheStateOfLevel7) {
   EXPECT_TRUE(restored.sessions().Snapshot() == state);
 }
 
+TEST(ProtocolGoldenTest, U1_TheHistoryNamesForceFromLevel8On) {
+  LockLog log;
+  const SessionId session = log.Open();
+  for (const std::uint32_t level : {kContendersLevel, kForceLevel}) {
+    log.RaiseLevel(level);
+    const OpenLease open{milliseconds(400), "", Take{{Claim{"k"}}}};
+    log.Call(session, Traced{{"10.0.0.1:5"}, LeaseCall{{Door::kRedis}, open}});
+    log.Call(session, Traced{{"10.0.0.2:5", "ops"}, LeaseCall{{Door::kRedis}, FreeHeld{{"k"}}}});
+    EXPECT_EQ(log.Ask<EventPage>(ReadEvents{"k"}).events.back().data,
+              level == kForceLevel ? "by force: ops at 10.0.0.2:5" : "");
+  }
+  golden::ExpectBytesPinned("lockservice", "Snapshot.level8", "a hold that has ended by force",
+                            log.sessions().Snapshot());
+  LockLog restored;
+  ASSERT_TRUE(restored.sessions().Restore(log.sessions().Snapshot()).ok());
+  EXPECT_TRUE(restored.sessions().Snapshot() == log.sessions().Snapshot());
+}
+
 TEST(ProtocolGoldenTest, TheContendersMarksAndMasterOfLevel7) {
   LockLog log;
   log.RaiseLevel(kContendersLevel);

@@ -48,12 +48,14 @@ void EndWithLockDelay(const Call& call, const Sight& sight, const SessionUuid& u
               if (holds.empty()) return Close(call, uuid.lease);
               if (is_lost) return call.Reply(Verdict(true));
               const Proof proof{.token = holds.front().holder->token};
-              call.Act(KeepHeld{{holds.front().name}, proof, leasing::kTtlOfEnded},
-                       [call, uuid, tries](const OperationReply& reply) {
-                         if (std::holds_alternative<Leased>(reply))
-                           return call.Reply(Verdict(true));
-                         Destroy(call, uuid, tries - 1);
-                       });
+              const KeepHeld ending{{holds.front().name}, proof, leasing::kTtlOfEnded};
+              // The gateway looks at this server's state to see whether this is force.
+              call.WaitFor(read.index, [call, uuid, tries, ending] {
+                call.Act(ending, [call, uuid, tries](const OperationReply& reply) {
+                  if (std::holds_alternative<Leased>(reply)) return call.Reply(Verdict(true));
+                  Destroy(call, uuid, tries - 1);
+                });
+              });
             });
 }
 

@@ -6,6 +6,9 @@
 #include "lockservice/access/renewals.h"
 #include "lockservice/doors/gateway/outcomes.h"
 #include "lockservice/doors/leasing/new_ttl.h"
+#include "lockservice/objects/force.h"
+#include "lockservice/objects/keys/editor.h"
+#include "lockservice/objects/leases/upkeep.h"
 #include "paxos/codec/crc32c.h"
 #include "paxos/session/in_order.h"
 
@@ -18,6 +21,8 @@ constexpr std::chrono::seconds kFirstWaitMin{1};
 constexpr std::size_t kWaitLanes = 5;  // the last one for the reserve of the budget
 constexpr std::size_t kBytesOfARequest = 1024;
 constexpr std::size_t kLongBytes = kBytesOfARequest + 4096;
+// An origin must not make a request too long for the leader.
+constexpr std::size_t kTracedBytesMax = kRequestBytesMax - 16 * 1024;
 
 // About the memory that it takes until it is answered.
 std::size_t BytesOf(const Operation& operation) {
@@ -30,15 +35,33 @@ std::size_t BytesOf(const Operation& operation) {
   return kBytesOfARequest + paxos::Encode(operation).size();
 }
 
+Origin OriginOfCaller(const Caller& caller) {
+  Origin origin{caller.remote, caller.user, caller.name, caller.program};
+  origin.Shorten();
+  return origin;
+}
+
+// Consul's door destroys a session by a TTL that ends at the next tick, which knows no caller. So
+// the session of another client expires in the command itself.
+void ExpireIfDestroyedByAnother(const LockTable& table, const Caller& caller, LeaseCall& call) {
+  const auto* keep = std::get_if<KeepHeld>(&call.action);
+  if (keep == nullptr || caller.door != Door::kConsul ||
+      keep->ttl != lockservice::detail::kTtlOfEnded)
+    return;
+  const auto view = std::get<LeaseView>(table.Answer(DescribeLease{keep->names.front()}));
+  if (!view.lease || view.is_broken || view.lease->tenant != call.tenant ||
+      view.holder->token != keep->proof.token)
+    return;
+  const Origin holder = std::get<SessionView>(table.Answer(GetSession{view.lease->id})).origin;
+  if (lockservice::detail::IsAnotherClient(OriginOfCaller(caller), holder))
+    call.action = CallFor(lockservice::detail::ExpireLease{view.lease->id}).action;
+}
+
 // Built in place, since moving an operation costs as much as encoding it.
 Operation TracedTo(const Caller& caller, LeaseCall&& call) {
   Operation operation(std::in_place_type<Traced>);
   auto& [origin, inner] = std::get<Traced>(operation);
-  origin.address = caller.remote;
-  origin.user = caller.user;
-  origin.name = caller.name;
-  origin.program = caller.program;
-  origin.Shorten();
+  origin = OriginOfCaller(caller);
   inner.emplace<LeaseCall>(std::move(call));
   return operation;
 }
@@ -107,6 +130,8 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   asked.on_reply = std::move(on_reply);
   asked.came = asked.sent = platform_.Now();
   auto* call = std::get_if<LeaseCall>(&operation);
+  const bool is_force =
+      call != nullptr && std::holds_alternative<FreeHeld>(call->action) && call->tenant != Tenant{};
   if (call != nullptr) call->tenant = TenantOf(caller, *call);
   const std::size_t bytes = BytesOf(operation);
   paxos::Status fit = CheckOperation(operation);
@@ -133,11 +158,17 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
     permitted_waits_.Add(last_id_, caller, *TakeOf(*call));
   asked.audited = access_.Follow(caller, operation);
   if (!access_.ReadsAll(caller)) asked.restricted = std::make_unique<Caller>(caller);
-  if (call != nullptr && LeasesOpenedBy(call->action) > 0 &&
-      server_.node().replica().learner().position().levels.machine >= kOriginsLevel)  // [U1]
-    Send(last_id_, asked, TracedTo(caller, std::move(*call)), wait_max);
-  else
+  const std::uint32_t level = server_.node().replica().learner().position().levels.machine;  // [U1]
+  const bool records_force = call != nullptr && level >= kForceLevel && bytes <= kTracedBytesMax;
+  if (records_force) ExpireIfDestroyedByAnother(server_.locks(), caller, *call);
+  if ((records_force && lockservice::detail::MayBeForce(*call)) ||
+      (call != nullptr && LeasesOpenedBy(call->action) > 0 && level >= kOriginsLevel)) {
+    Operation traced = TracedTo(caller, std::move(*call));
+    if (is_force) std::get<Traced>(traced).origin.program = lockservice::detail::kForcingProgram;
+    Send(last_id_, asked, std::move(traced), wait_max);
+  } else {
     Send(last_id_, asked, std::move(operation), wait_max);
+  }
   return {*this, last_id_};
 }
 

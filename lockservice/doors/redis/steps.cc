@@ -37,8 +37,8 @@ void Steps::Send(Operation operation, Then<OperationReply> then) {
   Call(std::move(operation), std::nullopt, std::move(on_reply));
 }
 
-void Steps::Act(LeaseAction action, Then<OperationReply> then) {
-  LeaseCall call{.action = std::move(action)};
+void Steps::Act(LeaseAction action, Then<OperationReply> then, Tenant forced) {
+  LeaseCall call{std::move(forced), std::move(action)};
   if (NeedsHoldersLevel(call) && !client_.gateway().feed().has_holders) {  // [U1]
     const paxos::Status ready = client_.gateway().CheckReady();
     return Fail(ready.ok()
@@ -48,16 +48,21 @@ void Steps::Act(LeaseAction action, Then<OperationReply> then) {
   Send(std::move(call), std::move(then));
 }
 
-void Steps::ActAll(std::vector<LeaseAction> actions, Then<std::vector<OperationReply>> then) {
+void Steps::ActAll(std::vector<LeaseAction> actions, Then<std::vector<OperationReply>> then,
+                   const Tenant& forced) {
   if (actions.empty()) return then({});
   if (actions.size() == 1)
-    return Act(std::move(actions.front()), [then](const OperationReply& reply) { then({reply}); });
+    return Act(
+        std::move(actions.front()), [then](const OperationReply& reply) { then({reply}); }, forced);
   const auto replies = std::make_shared<std::vector<OperationReply>>(actions.size());
   for (std::size_t place = 0; place < actions.size(); ++place) {
-    Act(std::move(actions[place]), [this, replies, place, then](const OperationReply& reply) {
-      (*replies)[place] = reply;
-      if (!has_steps()) then(*replies);
-    });
+    Act(
+        std::move(actions[place]),
+        [this, replies, place, then](const OperationReply& reply) {
+          (*replies)[place] = reply;
+          if (!has_steps()) then(*replies);
+        },
+        forced);
     if (!has_steps()) return;  // it has failed
   }
 }

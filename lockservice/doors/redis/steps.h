@@ -42,9 +42,11 @@ class Steps final : public RequestSteps {
     return std::get<Reply>(*std::move(reply));
   }
 
-  void Act(LeaseAction action, Then<OperationReply> then);
-  // At once, but each as a command of its own.
-  void ActAll(std::vector<LeaseAction> actions, Then<std::vector<OperationReply>> then);
+  void Act(LeaseAction action, Then<OperationReply> then, Tenant forced = {});
+  // At once, but each as a command of its own. With `forced`, the history and the audit log say
+  // that this tenant's holds were freed by force.
+  void ActAll(std::vector<LeaseAction> actions, Then<std::vector<OperationReply>> then,
+              const Tenant& forced = {});
   void Write(Transact transact, Then<OperationReply> then);
 
  private:

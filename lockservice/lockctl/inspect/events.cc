@@ -4,9 +4,10 @@ namespace lockservice {
 namespace {
 
 // What the event's `data` is; null if it has none.
-const char* MeaningOfData(Change change) {
+const char* MeaningOfData(const Event& event) {
+  const Change change = event.change;
   if (change == Change::kGranted) return "note";
-  if (change == Change::kBroken) return "reason";
+  if (change == Change::kBroken || (EndsHold(change) && !event.data.empty())) return "reason";
   if (change == Change::kLeft) return "durable_owner";
   return change == Change::kPut ? "value" : nullptr;
 }
@@ -54,7 +55,7 @@ std::string EventDetails(const Event& event) {
   if (!IsOfValue(event.change))
     text += ", token " + ShortText(event.token) + ", " + ModeWord(event.mode);
   if (EndsHold(event.change)) text += ", after " + HumanDuration(event.held);
-  const char* const meaning = MeaningOfData(event.change);
+  const char* const meaning = MeaningOfData(event);
   if (meaning != nullptr && !event.data.empty())
     text += std::string(", ") + meaning + ": " + Printable(event.data);
   return text;
@@ -67,7 +68,7 @@ boost::json::object EventToJson(const Event& event) {
   AddText(object, "name", event.name);
   AddId(object, "session", event.session.value());
   if (event.change == Change::kPut) AddId(object, "version", event.position.index.value());
-  if (const char* meaning = MeaningOfData(event.change)) AddText(object, meaning, event.data);
+  if (const char* meaning = MeaningOfData(event)) AddText(object, meaning, event.data);
   if (IsOfValue(event.change)) return object;
   AddId(object, "token", event.token.value());
   object["mode"] = ModeWord(event.mode);

@@ -161,15 +161,16 @@ class SessionEnder {
     return calls;
   }
 
-  // Leaves in `page` what has to be closed: native sessions, and leases before the upgrade.
+  // Leaves in `page` what has to be closed: native sessions, and leases before the upgrade. A
+  // native session loses its locks here, since a close would look like its own in their history.
   int Expire(std::vector<ListedSession>& page) {
     std::vector<ListedSession> leases;
     for (const ListedSession& each : std::exchange(page, {}))
-      (each.tenant ? leases : page).push_back(each);
+      (each.tenant || each.locks > 0 ? leases : page).push_back(each);
     for (const auto& [lease, call] : CallForEach<detail::ExpireLease>(leases)) {
       const CallResult result = cluster_.Wait(call).value_or(CallError{CallFailure::kCancelled});
       if (const auto* error = std::get_if<CallError>(&result)) return cluster_.Explain(*error);
-      if (const auto* expired = std::get_if<Leased>(&result))
+      if (const auto* expired = std::get_if<Leased>(&result); expired != nullptr && lease.tenant)
         ended_ += expired->count;
       else
         page.push_back(lease);

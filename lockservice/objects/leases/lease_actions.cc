@@ -228,8 +228,14 @@ std::optional<OperationReply> LeaseActions::Do(OpaqueAction& opaque) {
     if (master->epoch != set_.redis_master_.epoch + 1) return Leased{};
     set_.redis_master_ = *master;
   } else if (const auto* expire = std::get_if<ExpireLease>(&*action)) {
-    if (!set_.IsAlive(expire->lease)) return Leased{};
-    set_.End({expire->lease}, Change::kExpired);
+    if (set_.IsAlive(expire->lease)) {
+      set_.End({expire->lease}, Change::kExpired);
+    } else {
+      if (!locks_.force() || locks_.NamesHeldBy(expire->lease).empty()) return Leased{};
+      locks_.Revoke(expire->lease);
+      values_->EndSession(expire->lease);
+      locks_.FreeAllOf(expire->lease);
+    }
   } else {
     const paxos::SessionId id = std::get<RevokeIfIdle>(*action).session;
     const bool is_nobody =

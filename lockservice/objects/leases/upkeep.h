@@ -29,6 +29,10 @@ struct RedisMaster {
 
 // Ends a lease as its deadline would, also one that still waits for its grant. Unlike a CloseLease
 // it leaves expiry marks, since its client has not been told, and may come to free the next holder.
+//
+// In a Traced and from kForceLevel on, it also takes a native session that has holds: the session
+// is revoked, and loses its values and all holds but the confirmed durable ones. Close it
+// afterwards.
 struct ExpireLease {
   LeaseId lease{};
   friend PAXOS_SERIALIZE(ExpireLease, lease);
@@ -38,6 +42,11 @@ using UpkeepAction = std::variant<RevokeIfIdle, RedisMaster, ExpireLease>;
 
 inline LeaseCall CallFor(const UpkeepAction& action) {
   return {{}, OpaqueAction{{}, paxos::Encode(action)}};
+}
+
+inline bool ExpiresALease(const LeaseCall& call) {
+  const auto* opaque = std::get_if<OpaqueAction>(&call.action);
+  return opaque != nullptr && paxos::BeginsAs<ExpireLease, UpkeepAction>(opaque->bytes);
 }
 
 }  // namespace lockservice::detail

@@ -76,6 +76,13 @@ void LockSet::FreeGrant(paxos::SessionId session, Token token) {
   }
 }
 
+void LockSet::FreeAllOf(paxos::SessionId session) {
+  for (const HoldRef ref : store_->HoldsByName(session)) {
+    if (ref.hold->state != HoldState::kConfirmed)
+      detail::GiveBack(*store_, ref, detail::Giving::kAllEntries);
+  }
+}
+
 // See TokenStanding.
 TokenStanding LockSet::Answer(const Check& check) const {
   if (check.token == Token{} || check.token > store_->last_token()) return TokenStanding::kUnknown;

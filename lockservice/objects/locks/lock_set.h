@@ -61,6 +61,8 @@ class LockSet {
   // These two release granted holds that have a session, however often they were entered.
   void Free(const std::string& name, LockState::HoldAt hold);
   void FreeGrant(paxos::SessionId session, Token token);
+  // Releases the holds that the end of the session would release.
+  void FreeAllOf(paxos::SessionId session);
   // The hold must stand alone, and there must be bytes for the note.
   void Rewrite(const std::string& name, LockState::HoldAt hold, OwnerId owner, std::string note) {
     store_->Rewrite(name, hold, owner, std::move(note));
@@ -93,6 +95,7 @@ class LockSet {
 
   // The set forgets them as sessions end and holds go. It neither adds nor saves them.
   [[nodiscard]] detail::OriginSet& origins() { return store_->origins(); }
+  [[nodiscard]] std::optional<detail::Force>& force() { return store_->force(); }
   // ---- for the keys, whose revisions are drawn from the same counter
   [[nodiscard]] Token& token_counter() { return store_->token_counter(); }
   [[nodiscard]] detail::PlaceholderLocks& placeholders() { return store_->placeholders(); }

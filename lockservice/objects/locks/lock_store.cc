@@ -176,7 +176,12 @@ void LockStore::Record(HoldRef ref, Change change, std::string_view data) {
     if (change == Change::kGranted) contenders_.Add(ref.lock->first, token);
     if (change != Change::kBroken && contenders_.Of(ref.lock->first).contains(token)) return;
   }
-  Tell(ref, change, data);
+  const Holder& holder = ref.hold->holder;
+  if (!force_ || !EndsHold(change) ||
+      !force_->IsAgainst(holder.session, origins_.Of(holder.session)))
+    return Tell(ref, change, data);
+  force_->ended.push_back({ref.lock->first, holder.session, holder.token});
+  Tell(ref, change, force_->Reason());
 }
 
 void LockStore::BeginTurn(const std::string& name, Token token) {

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "lockservice/objects/event_log.h"
+#include "lockservice/objects/force.h"
 #include "lockservice/objects/key.h"
 #include "lockservice/objects/locks/contenders.h"
 #include "lockservice/objects/locks/lock_state.h"
@@ -114,6 +115,8 @@ class LockStore {
   // The session has no holds and no waits any more.
   void ForgetSession(paxos::SessionId session);
   OriginSet& origins() { return origins_; }
+  // While it is set, Record notes the holds that end by force.
+  std::optional<Force>& force() { return force_; }
   // There is something to serve or to settle, or for TakeRevoked.
   [[nodiscard]] bool HasNews() const {
     return !dirty_.empty() || !left_by_.empty() || !newly_revoked_.empty() ||
@@ -177,6 +180,7 @@ class LockStore {
   // ---- within one command
   std::set<std::string> left_by_;  // durable owners
   std::vector<paxos::SessionId> newly_revoked_;
+  std::optional<Force> force_;
   Event event_;  // saves Record two allocations
 };
 

@@ -287,8 +287,11 @@ lockservice::LeaseCall ObjectOperations::Lease() {
   if (dice < 5) return {tenant, lockservice::RenewLease{lease.id}};
   if (dice == 5 && spec_.KnowsContenders() && In16(4))
     return lockservice::detail::CallFor(lockservice::detail::RevokeIfIdle{lease.id});
-  if (dice == 6 && spec_.KnowsContenders() && In16(4))
-    return lockservice::detail::CallFor(lockservice::detail::ExpireLease{lease.id});
+  if (dice == 6 && spec_.KnowsContenders() && In16(4)) {
+    // Any other id may be a native session, whose client would lose locks that it still trusts.
+    const auto id = spec_.leases().contains(lease.id) ? lease.id : lockservice::LeaseId{};
+    return lockservice::detail::CallFor(lockservice::detail::ExpireLease{id});
+  }
   if (dice < 7) return {tenant, lockservice::CloseLease{lease.id}};
   if (lease.tenant.door == lockservice::Door::kRedis && lease.renewed != CommandIndex{} && In16(3))
     return {tenant, lockservice::ContestLease{{lease.id}}};

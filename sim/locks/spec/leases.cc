@@ -137,6 +137,13 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
   if (const auto* expire = std::get_if<lockservice::detail::ExpireLease>(&*action)) {
     done.count = leases_.contains(expire->lease) ? 1 : 0;
     if (done.count == 1) EndLeases({expire->lease}, LeaseChange::kBroken);
+    if (done.count == 1 || forcing_ == nullptr || HoldsOf(expire->lease).empty()) return done;
+    revoked_.insert(expire->lease);
+    EndKeysOf(expire->lease);
+    for (const Hold* hold : HoldsOf(expire->lease)) {
+      if (hold->state != HoldState::kConfirmed) Finish(hold, Change::kReleased);
+    }
+    done.count = 1;
     return done;
   }
   const SessionId id = std::get<lockservice::detail::RevokeIfIdle>(*action).session;

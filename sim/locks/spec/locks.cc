@@ -297,7 +297,7 @@ void LockSpec::Record(const Hold& hold, Change change, const std::string& data) 
   events_.Record({.name = hold.claim.name,
                   .change = change,
                   .session = hold.holder.session,
-                  .data = data.substr(0, 1024),
+                  .data = EndsHold(change) ? ForceAgainst(hold) : data.substr(0, 1024),
                   .token = hold.holder.token,
                   .mode = hold.mode,
                   .held = std::chrono::duration_cast<std::chrono::milliseconds>(

@@ -241,6 +241,8 @@ class LockSpec {
 
   // ---- origins.cc
   std::optional<Reply> Do(const Call& call, const lockservice::Traced& traced);
+  // What the event of the hold's end says. Empty: the call that is being applied uses no force.
+  [[nodiscard]] std::string ForceAgainst(const Hold& hold) const;
   [[nodiscard]] bool NeedsOrigin(SessionId session) const;
 
   // ---- leases.cc
@@ -324,6 +326,7 @@ class LockSpec {
   std::vector<std::string> expired_keys_;
   std::uint64_t master_epoch_ = 0;
   std::map<SessionId, lockservice::Origin> origins_;  // also some that nothing needs any more
+  const lockservice::Traced* forcing_ = nullptr;      // while a call is applied that may be force
   std::set<SessionId> traced_sessions_;               // that live
   std::map<LeaseId, std::uint32_t> resumes_;
   EventSpec events_{limits_, listener_, now_};

@@ -1,6 +1,7 @@
 // LockSpec: where sessions and leases come from.
 #include <algorithm>
 
+#include "lockservice/objects/force.h"
 #include "sim/locks/spec/locks.h"
 
 namespace paxos::sim {
@@ -17,7 +18,30 @@ std::optional<LockSpec::Reply> LockSpec::Do(const Call& call, const lockservice:
   if (!is_of_lease) traced_sessions_.insert(call.session);
   if (bytes <= limits_.origin_bytes_max && !traced.origin.empty())
     origins_.emplace(is_of_lease ? LeaseId{now_.index.value()} : call.session, traced.origin);
-  return Apply(call, lockservice::detail::WithoutOrigin(traced));
+  if (is_of_lease && now_.levels.machine >= 8 &&  // U1
+      lockservice::detail::MayBeForce(std::get<lockservice::LeaseCall>(traced.operation)))
+    forcing_ = &traced;
+  std::optional<Reply> reply = Apply(call, lockservice::detail::WithoutOrigin(traced));
+  forcing_ = nullptr;
+  return reply;
+}
+
+std::string LockSpec::ForceAgainst(const Hold& hold) const {
+  if (forcing_ == nullptr || !hold.owner()) return "";
+  const lockservice::Origin& by = forcing_->origin;
+  const lockservice::Origin of = OriginOf(hold.holder.session);
+  const auto& [tenant, action] = std::get<lockservice::LeaseCall>(forcing_->operation);
+  const auto client = [](const lockservice::Origin& origin) {
+    return std::pair(origin.address.substr(0, origin.address.rfind(':')), origin.program);
+  };
+  bool is_force = !of.address.empty() && client(by) != client(of);
+  if (const auto* edit = std::get_if<lockservice::EditKeys>(&action);
+      edit && edit->writer != LeaseId{} && tenant.door == lockservice::Door::kZooKeeper)
+    is_force = edit->writer != hold.holder.session;
+  if (by.program == "(force)" || std::holds_alternative<lockservice::detail::OpaqueAction>(action))
+    is_force = true;
+  return is_force ? "by force: " + (by.user.empty() ? "a client" : by.user) + " at " + by.address
+                  : "";
 }
 
 bool LockSpec::NeedsOrigin(SessionId session) const {

@@ -38,10 +38,12 @@ class Caller:
     tls: str = ""
     token: str = ""
     host: str = "127.0.0.1"
+    source: str = ""  # the address that it calls from
     _context: ssl.SSLContext | None = None
 
     def connect(self, port: int) -> socket.socket:
-        plain = socket.create_connection((self.host, port), timeout=PATIENCE_S)
+        plain = socket.create_connection((self.host, port), PATIENCE_S,
+                                         (self.source, 0) if self.source else None)
         plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if not self.tls:
             return plain

@@ -4,6 +4,7 @@
 // on with further seeds.
 #include <gtest/gtest.h>
 
+#include "lockservice/objects/leases/upkeep.h"
 #include "sim/locks/objects/key_operations.h"
 #include "sim/locks/spec/limits.h"
 #include "sim/locks/spec/reads.h"
@@ -54,6 +55,7 @@ class BothVersions {
     if (context_.index.value() > 160) context_.levels.machine = kRenewalsLevel;
     if (context_.index.value() > 300) context_.levels.machine = kKeysLevel;
     if (context_.index.value() > 360) context_.levels.machine = kContendersLevel;
+    if (context_.index.value() > 400) context_.levels.machine = kForceLevel;
     const std::string command = paxos::EncodeCommand(NextCommand());
     const paxos::Applied expected = AppliedOf(spec_.Apply(context_, command));
     const paxos::Applied applied = sessions_.Apply(context_, command);
@@ -136,8 +138,11 @@ class BothVersions {
       return paxos::CancelCall{call.session, seq, seq, call.seq};
     }
     Operation operation = NextOperation(session);
+    if (seq > 380 && random_.Chance(1, 50))
+      operation = detail::CallFor(detail::ExpireLease{Any(spec_.sessions()).first});
     if (random_.Chance(1, seq > 150 ? 2 : 20))
-      operation = detail::WithOrigin(operation, {.address = std::to_string(seq)});
+      operation = detail::WithOrigin(
+          operation, {.address = std::to_string(seq % 2) + ":" + std::to_string(seq)});
     return paxos::SessionCall{session, seq, seq, paxos::Encode(operation)};
   }
 

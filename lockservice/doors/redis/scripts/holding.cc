@@ -150,11 +150,12 @@ void FreeByForce(Client& client, const std::string& name, std::optional<Mode> mo
       if (IsGranted(hold.state) && client.grants.MayReach(hold.holder.session))
         frees.emplace_back(FreeHeld{{name}, {.token = token, .lease = hold.holder.session}});
     }
-    client.steps.ActAll(std::move(frees), [then](const std::vector<OperationReply>& replies) {
+    const auto on_freed = [then](const std::vector<OperationReply>& replies) {
       then(std::ranges::any_of(replies, [](const OperationReply& reply) {
         return IsDone(reply) && std::get<Leased>(reply).count > 0;
       }));
-    });
+    };
+    client.steps.ActAll(std::move(frees), on_freed, client.caller->tenant());
   });
 }
 
