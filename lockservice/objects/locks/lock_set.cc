@@ -78,7 +78,7 @@ void LockSet::FreeGrant(paxos::SessionId session, Token token) {
 
 void LockSet::FreeAllOf(paxos::SessionId session) {
   for (const HoldRef ref : store_->HoldsByName(session)) {
-    if (ref.hold->state != HoldState::kConfirmed)
+    if (ref.hold->IsGranted() && ref.hold->state != HoldState::kConfirmed)
       detail::GiveBack(*store_, ref, detail::Giving::kAllEntries);
   }
 }

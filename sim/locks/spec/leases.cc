@@ -141,7 +141,8 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
     revoked_.insert(expire->lease);
     EndKeysOf(expire->lease);
     for (const Hold* hold : HoldsOf(expire->lease)) {
-      if (hold->state != HoldState::kConfirmed) Finish(hold, Change::kReleased);
+      if (hold->IsGranted() && hold->state != HoldState::kConfirmed)
+        Finish(hold, Change::kReleased);
     }
     done.count = 1;
     return done;
