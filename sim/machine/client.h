@@ -49,7 +49,9 @@ class MachineClient final : public ClientHost {
   void OnDeath() override;
   void OnTime(Instant now) override { client_->Advance(now); }
   void OnWakeUp(Instant now) override { client_->OnResume(now); }
-  void OnLinkUp(Instant /*now*/, LinkId link) override { client_->OnConnected(link); }
+  void OnLinkUp(Instant /*now*/, LinkId link) override {
+    client_->OnConnected(link, paxos::detail::ServerKind::kChecksTies);
+  }
   void OnLinkDown(Instant now, LinkId link) override { client_->OnDisconnected(now, link); }
   void OnMessage(const Line& from, const std::string& bytes) override;
   bool CarryOutWishes() override;

@@ -22,11 +22,13 @@ bool MachineServer::LendMachine(detail::SlowMachine& pace) {
   pace_ = &pace;
   pace.OnLending();
   worker_.emplace(server_, stall_max_, std::bind_front(&MachineServer::Tell, this));
+  gate_.LookUpBy(*worker_);
   return true;
 }
 
 void MachineServer::OnClosed(SocketId socket) {
   server_.OnDisconnect(ConnectionId{socket.value()});
+  gate_.OnDisconnect(ConnectionId{socket.value()});
   subscriptions_.OnDisconnect(ConnectionId{socket.value()});
   if (worker_) worker_->OnDisconnect(ConnectionId{socket.value()});
 }
@@ -34,7 +36,25 @@ void MachineServer::OnClosed(SocketId socket) {
 void MachineServer::OnBytes(Instant now, SocketId from, std::string_view bytes) {
   const SessionRequest request = *Decode<SessionRequest>(bytes);
   const Asker asker{ConnectionId{from.value()}, request.id};
-  std::visit([&](const auto& body) { On(now, asker, body); }, request.body);
+  now_ = now;
+  if (request.id == paxos::detail::kTieRequest)
+    return gate_.OnTies(asker.connection, std::get<Question>(request.body).payload);
+  const std::optional<SessionId> session = paxos::detail::SessionNamedIn(request.body);
+  if (!session || gate_.Admits(asker.connection, {*session})) return Serve(asker, request.body);
+  using Finding = paxos::detail::SessionGate::Finding;
+  gate_.Examine(now, asker, {*session}, [this, request, session](const Asker& to, Finding finding) {
+    if (finding == Finding::kOwn) return Serve(to, request.body);
+    // All clients are of this cluster, so only a session that has ended may be turned away.
+    PAXOS_CHECK(
+        "X1",
+        session->value() <= server_.applied().value() && !server_.sessions().IsAlive(*session),
+        *session);
+    OnAnswer(to, EncodedResult{EncodeResult(SessionError::kExpired), server_.applied()});
+  });
+}
+
+void MachineServer::Serve(const Asker& asker, const SessionRequestBody& request) {
+  std::visit([&](const auto& body) { On(now_, asker, body); }, request);
 }
 
 void MachineServer::On(Instant now, const Asker& asker, const KeepAlive& keep_alive) {
@@ -84,7 +104,9 @@ void MachineServer::DrainWithWorker(Instant now) {
 }
 
 void MachineServer::Drain(Instant now) {
+  now_ = now;
   worker_ ? DrainWithWorker(now) : server_.Drain(now);
+  gate_.TellOfNewInstance();
   subscriptions_.EndTurn(now);
   for (auto& [connection, bytes] : std::exchange(responses_, {})) {
     const SocketId to{connection.value()};

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/session/gate.h"
 #include "paxos/session/server.h"
 #include "paxos/session/subscriptions.h"
 #include "paxos/session/worker.h"
@@ -43,6 +44,7 @@ class MachineServer final : public Program, private SessionServerEvents {
  private:
   void DrainWithWorker(Instant now);
   void OnAnswer(const Asker& asker, ServerAnswer answer) override;
+  void Serve(const Asker& asker, const SessionRequestBody& request);
   void Tell(const Asker& to, SessionAnswer answer);
   template <class Command>
   void On(Instant now, const Asker& asker, const Command& command) {
@@ -56,6 +58,8 @@ class MachineServer final : public Program, private SessionServerEvents {
   MachineDrawing& drawing_;
   std::unique_ptr<ServiceMachine> machine_;
   SessionServer server_;
+  paxos::detail::SessionGate gate_{server_, *this};
+  Instant now_{};
   paxos::detail::Subscriptions subscriptions_;
   const SessionTable& table_ = server_.sessions();  // judges may look while it is lent
   Duration stall_max_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "paxos/codec/text_writer.h"
+#include "paxos/session/tie.h"
 #include "sim/audit/audited_machine.h"
 #include "sim/audit/mistakes.h"
 #include "sim/machine/events.h"
@@ -75,6 +76,8 @@ std::string MachineWords::OfReplies(const Applied& applied) const {
 }
 
 std::string MachineWords::OfRequest(const SessionRequest& request) const {
+  if (request.id == paxos::detail::kTieRequest)
+    return "ties " + ToText(*Decode<paxos::detail::Ties>(std::get<Question>(request.body).payload));
   const std::string id = fmt::format("#{} ", request.id.value());
   if (const auto* call = std::get_if<SessionCall>(&request.body)) return id + OfCall(*call);
   const auto* question = std::get_if<Question>(&request.body);
@@ -84,6 +87,8 @@ std::string MachineWords::OfRequest(const SessionRequest& request) const {
 }
 
 std::string MachineWords::OfResponse(const SessionResponse& response) const {
+  if (response.id == paxos::detail::kTieRequest)
+    return "instance " + ToText(paxos::detail::InstanceIn(response.answer));
   const std::string id = fmt::format("#{} ", response.id.value());
   if (const auto* result = std::get_if<CommandResult>(&response.answer))
     return id + "reply " + OfResult(result->result) + " index=" + ToText(result->index);
