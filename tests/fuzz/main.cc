@@ -67,7 +67,7 @@ extern "C" int LLVMFuzzerInitialize(int* /*argc*/, char*** /*argv*/) {
   using namespace fuzz;
   const char* name = std::getenv("QUORATE_FUZZ");
   for (const auto list : {WireTargets, FileTargets, TextTargets, MachineTargets, CoreTargets,
-                          DoorTargets, SqliteTargets}) {
+                          DoorTargets, SqliteTargets, ServiceTargets}) {
     for (const Target& target : list()) {
       if (name == nullptr) std::cout << target.name << std::endl;
       if (name != nullptr && target.name == name) chosen = target;

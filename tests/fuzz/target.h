@@ -22,6 +22,7 @@ std::vector<Target> WireTargets();     // wire.cc
 std::vector<Target> FileTargets();     // files.cc
 std::vector<Target> TextTargets();     // texts.cc
 std::vector<Target> MachineTargets();  // machine.cc
+std::vector<Target> ServiceTargets();  // service.cc
 std::vector<Target> CoreTargets();     // core.cc
 std::vector<Target> DoorTargets();     // doors.cc
 std::vector<Target> SqliteTargets();   // sqlite.cc
