@@ -300,6 +300,7 @@ void SessionClient::BeginConnection(LinkId link, std::optional<detail::ServerKin
   if (!link_.IsCurrent(link) || link_.IsUp()) return;
   link_.OnConnected();
   TieIfConfirmed();
+  if (server != detail::ServerKind::kOlder) only_older_since_.reset();
   ties_.OnConnected(server);
   ties_.SendIfDue(output_.send);
 }
@@ -475,14 +476,19 @@ void SessionClient::TieIfConfirmed() {
 }
 
 // [X1] It would check no tie. It may be a leftover beside the session's own cluster, so the client
-// looks for that one while the session is surely alive.
+// gives up only when it has met no newer server for a whole TTL.
 void SessionClient::AvoidOlderServer(Instant now) {
   const std::set<SessionId> beyond = ties_.BeyondOlderServer();
   if (beyond.empty()) return;
-  if (validity_.IsOpen() && beyond.contains(*validity_.id())) {
-    if (validity_.state(now) == SessionState::kSafe) return LeaveServer(now);
-    LoseSession();
-  }
+  const bool is_open = validity_.IsOpen() && beyond.contains(*validity_.id());
+  const bool is_closing = std::ranges::any_of(calls_.all(), [&](const auto& each) {
+    const auto* close = std::get_if<CloseSession>(&each.second.body);
+    return close != nullptr && beyond.contains(close->session);
+  });
+  if (!is_open && !is_closing) return;
+  if (!only_older_since_) only_older_since_ = now;
+  if (now - *only_older_since_ < validity_.ttl()) return LeaveServer(now);
+  if (is_open) LoseSession();
   GiveUpClosing(beyond);
 }
 

@@ -317,6 +317,7 @@ class SessionClient {
   detail::Ensures ensures_;
   detail::ClientTies ties_;
   Instant acknowledged_elsewhere_ = Instant::min();  // on earlier connections
+  std::optional<Instant> only_older_since_;          // it has met no other server since
   std::optional<CallId> opening_;
   std::optional<CallId> renewal_;  // a call without effect, on behalf of ensures_
   bool may_call_ = true;           // no other process has adopted the session

@@ -403,8 +403,8 @@ void Caller::TieChanges() {
   const auto is_change = [](const auto& each) { return each.second.kind == Kind::kChange; };
   if (delayed_.empty() && std::ranges::none_of(awaited_, is_change))
     changes_instance_ = {};
-  else if (was_up && instance() != InstanceId{})
-    changes_instance_ = instance();
+  else if (was_up && (is_instance_owed_ || instance() != InstanceId{}))
+    changes_instance_ = members_instance_;  // the last id that a server has told
 }
 
 void Caller::EndChanges() {

@@ -132,5 +132,18 @@ TEST_F(SessionClientTiesTest, U1_AnOlderServerGetsNothingOfAClusterWithAnId) {
   EXPECT_TRUE(sent.empty());
 }
 
+TEST_F(SessionClientTiesTest, U1_ALeftoverOlderServerEndsNeitherASessionNorItsClose) {
+  OpenAt(kOurs);
+  Meet(ServerKind::kOlder);
+  Pass(kTtl);
+  Meet(kOurs);
+  Meet(ServerKind::kOlder);
+  EXPECT_EQ(state(), SessionState::kJeopardy);
+  const CallId close = client.Close(now);
+  Meet(ServerKind::kOlder);
+  EXPECT_TRUE(sent.empty());
+  EXPECT_TRUE(client.IsPending(close));
+}
+
 }  // namespace
 }  // namespace paxos::client_ties_test
