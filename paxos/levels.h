@@ -77,7 +77,7 @@ Command ReservedCommand(std::string_view body);
 std::optional<std::string_view> ReservedBodyOf(const Entry& entry);
 
 namespace detail {
-// [N3] A raise to kInstanceLevel or above that also gives the log its id, if it has none yet.
+// [N3] Repeats the raise to kInstanceLevel or above, and gives the log its id if it has none.
 Command RaiseWithInstance(const Levels& to, const Instance& instance);
 std::optional<Instance> InstanceOf(const Entry& entry);
 

@@ -25,7 +25,7 @@ struct LogPosition {
   CommandIndex last_index{};
   Levels levels{};           // in force [U1]
   std::uint32_t digest = 0;  // of the entries in force, from the raise to kComparingLevel on [C3]
-  detail::Instance instance{};  // from the raise to kInstanceLevel on [N3]
+  detail::Instance instance{};  // from just after the raise to kInstanceLevel on [N3]
 
   // Moves over `entry` and says whether it is in force. [V1] [T1]
   EntryStanding Pass(const Entry& entry);

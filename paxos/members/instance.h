@@ -1,6 +1,6 @@
 // [N3] A cluster is more than its name. The ids of a Service are hashes of names, so two
-// installations of one program have the same ids, and would judge each other's disks [N1]. The
-// entry that raises a log to kInstanceLevel therefore carries a random number, which all members
+// installations of one program have the same ids, and would judge each other's disks [N1]. So
+// at kInstanceLevel the leader commits a random number, which all members
 // keep.
 //
 // A cluster that was founded again at the same addresses is no stranger to what is left of the old

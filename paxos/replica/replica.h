@@ -119,7 +119,7 @@ class Replica {
   // ---- what it is like
   [[nodiscard]] bool IsLeading() const { return leadership_.has_value(); }
   [[nodiscard]] std::optional<NodeId> leader_hint() const { return election_.leader(); }
-  // [N3] 0 until this node has learned the entry that raises the log to kInstanceLevel.
+  // [N3] 0 until this node has learned the entry that follows the raise to kInstanceLevel.
   [[nodiscard]] InstanceId instance() const { return learner_.position().instance.id; }
   // The log's time as this leader would stamp it now (T1); nothing unless leading.
   [[nodiscard]] std::optional<LogTime> LeaderLogTime(Instant now) const;
