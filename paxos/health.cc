@@ -133,8 +133,6 @@ std::optional<ServerVerdict> OwnTrouble(const ReplicaView& view, const Condition
   }
   if (condition.fetches_snapshot)
     return ServerVerdict{kCatchingUp, "it is far behind, and fetches a snapshot from a peer"};
-  if (!view.IsLeading() && condition.fetches_log)
-    return ServerVerdict{kCatchingUp, "it is behind, and fetches the log from a peer"};
   if (!view.IsLeading() && !view.leader_hint()) return std::nullopt;  // that matters more
   if (self == nullptr ? is_listed : self->role == MemberRole::kLeaving)
     return ServerVerdict{kWaiting, "it is leaving the cluster"};
@@ -153,6 +151,9 @@ ServerVerdict SharedTrouble(const ReplicaView& view, const Condition& condition)
     return {kCatchingUp, "its state machine is too slow for the load, and has a backlog to apply"};
   if (!condition.has_met_peers)
     return {kWaiting, "it has just started, and waits to meet its peers"};
+  // The age of its state ends readiness, if this lasts.
+  if (!view.IsLeading() && condition.fetches_log)
+    return {kCatchingUp, "it is behind, and fetches the log from a peer"};
   return view.IsLeading() ? LeaderVerdict(view, condition) : FollowerVerdict(view, condition);
 }
 
@@ -171,8 +172,10 @@ void AddDifference(ServerVerdict& verdict, const ReplicaView& view, const Condit
                           "accept this state: ") +
                       kLiftingOfMark;
   }
-  const bool is_ready = verdict.is_ready && view.IsLeading();
-  if (IsPassing(verdict.state)) std::swap(verdict, other);
+  const bool is_ready = verdict.is_ready && view.IsLeading() && !condition.hands_over;
+  // A leader that is held up keeps that state, since it matters more to its clients.
+  if (is_ready ? verdict.state == ServerState::kServing : IsPassing(verdict.state))
+    std::swap(verdict, other);
   AddTrouble(verdict, other.reason, other.next_step);
   verdict.is_ready = is_ready;
 }
@@ -299,11 +302,12 @@ void AddWait(NodeStatus& status, const std::string& reason) {
   if (reason.empty()) return;
   ServerVerdict verdict = status.verdict;
   if (IsPassing(verdict.state)) {
-    // The wait is the cause of the node's passing troubles, but not of a warning.
-    if (verdict.state != ServerState::kServing) verdict = {};
-    verdict.state = ServerState::kWaiting;
+    // The wait comes first, since it is the cause of the node's passing troubles.
+    verdict = {ServerState::kWaiting, reason};
+    AddTrouble(verdict, status.verdict.reason, status.verdict.next_step);
+  } else {
+    AddTrouble(verdict, reason, "");
   }
-  AddTrouble(verdict, reason, "");
   verdict.is_ready = false;
   SetVerdict(status, std::move(verdict));
 }
@@ -335,8 +339,8 @@ ServerVerdict VerdictOfOlderServer(const NodeStatus& status) {
 ServerVerdict VerdictOfDirectory(const DirectoryFacts& facts) {
   using enum ServerState;
   if (facts.is_removed) return VerdictOfRemoval();
-  if (facts.has_forked) return {kForked, kNotedFork, kRepairOfFork};
   std::vector<ServerVerdict> troubles;
+  if (facts.has_forked) troubles.push_back({kForked, kNotedFork, kRepairOfFork});
   if (!facts.failure.ok() && !facts.can_heal) troubles.push_back(VerdictOfEnd(facts.failure));
   if (!facts.room.ok()) troubles.push_back(VerdictOfEnd(facts.room));
   if (facts.differs) troubles.push_back(DifferenceVerdict());

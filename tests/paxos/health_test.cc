@@ -86,4 +86,23 @@ TEST_F(HealthTest, AnOlderServerIsJudgedByItsWords) {
             (ServerVerdict{kWaiting, "why"}));
 }
 
+TEST_F(HealthTest, AFollowerThatFetchesTheLogIsReadyWhileItsStateIsYoung) {
+  condition_.fetches_log = true;
+  NodeStatus status = Diagnosed();
+  EXPECT_TRUE(Tells("catching_up: ") && status.verdict.is_ready);
+  detail::AddAge(status, 4s, 1s);
+  EXPECT_FALSE(status.verdict.is_ready);
+}
+
+TEST_F(HealthTest, NeitherAWaitNorAForkHidesAnotherTrouble) {
+  condition_.strangers = {n3};
+  condition_.has_met_peers = false;
+  NodeStatus status = Diagnosed();
+  detail::AddWait(status, "it waits");
+  EXPECT_NE(status.verdict.reason.find("another cluster"), std::string::npos);
+  detail::DirectoryFacts facts;
+  facts.has_forked = facts.is_in_doubt = true;
+  EXPECT_NE(detail::VerdictOfDirectory(facts).reason.find("bad record"), std::string::npos);
+}
+
 }  // namespace paxos::values::health_test

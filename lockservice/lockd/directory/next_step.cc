@@ -8,6 +8,7 @@
 #include "lockservice/lockd/members/contact.h"
 #include "lockservice/lockd/members/join_plan.h"
 #include "lockservice/lockd/members/listing.h"
+#include "net/service/admin/fork_note.h"
 #include "paxos/health.h"
 
 namespace lockservice {
@@ -71,9 +72,25 @@ class Adviser {
     return ExitCode::kBug;
   }
 
+  // A server that was down meanwhile still has its note of the fork.
+  [[nodiscard]] bool IsOtherSideRemoved() const {
+    if (!diagnosis_.cluster || HasNoLeader() || found_.condition != DiskState::kHealthy)
+      return false;
+    const auto others = paxos::service::detail::ReadForkNote(diagnosis_.flags.directory);
+    return std::ranges::none_of(
+        diagnosis_.cluster->members.members,
+        [&](const paxos::MemberStatus& each) { return others.contains(each.member.node); });
+  }
+
   // ---- one for each condition
 
   ExitCode Forked() {
+    if (IsOtherSideRemoved()) {
+      verdict_.reset();
+      Say("The cluster has removed the servers from which this one had forked.");
+      SayHowToStart();
+      return ExitCode::kOk;
+    }
     Say("When all servers are stopped, run this on the side whose values and durable locks are to "
         "be kept. It prints the next commands:");
     Command("lockd salvage --dir " + directory() + " --out BACKUP");
@@ -84,6 +101,12 @@ class Adviser {
   }
 
   ExitCode Differing() {
+    if (HasNoLeader()) {
+      Say("Its cluster has no leader, so it cannot be replaced, and may have the last state. Keep "
+          "it running, and start the other servers.");
+      return ExitCode::kDamaged;
+    }
+    Say("First see in `lockctl status` that a majority serves without this server.");
     Say(std::string(runs() ? "Stop it. " : "") +
         "This moves its disk aside, and brings the server back as a new member:");
     Replace(found_.name());
@@ -145,8 +168,9 @@ class Adviser {
     } else if (verdict_->reason.empty()) {
       Say("Nothing is to be done. To have its log checked, stop the server and ask again.");
     }
-    const bool is_held_up =
-        Is(ServerState::kInDoubt) || Is(ServerState::kHealing) || Is(ServerState::kOutOfSpace);
+    const bool is_held_up = Is(ServerState::kInDoubt) || Is(ServerState::kHealing) ||
+                            Is(ServerState::kOutOfSpace) || Is(ServerState::kFailed) ||
+                            (Is(ServerState::kWaiting) && !verdict_->next_step.empty());
     return is_held_up ? ExitCode::kTryLater : ExitCode::kOk;
   }
 
