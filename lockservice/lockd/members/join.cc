@@ -11,6 +11,7 @@
 #include <thread>
 #include <utility>
 
+#include "lockservice/client/members/verdicts_io.h"
 #include "lockservice/lockd/directory/advice.h"
 #include "lockservice/lockd/directory/notes.h"
 #include "lockservice/lockd/members/contact.h"
@@ -132,8 +133,10 @@ class Joining {
     if (is_same && flags_.replace != joined->self.name && flags_.serves()) return GoOn(*joined);
     const Examination found = ExamineLocked(path(), file_);
     if (!is_same) return MakeNewMember(found);
-    const bool is_broken =
-        found.condition == DiskState::kDamaged || found.condition == DiskState::kCondemned;
+    const bool is_broken = found.condition == DiskState::kDamaged ||
+                           found.condition == DiskState::kCondemned ||
+                           VerdictOn(path(), found).value_or(paxos::ServerVerdict{}).state ==
+                               paxos::ServerState::kDiffering;
     if (is_broken && flags_.replace == joined->self.name) return MakeNewMember(found);
     if (flags_.serves() || found.condition == DiskState::kHealthy) return GoOn(*joined);
     if (found.condition == DiskState::kUnchecked) return found.why;
@@ -199,6 +202,19 @@ class Joining {
     return Status::Ok();
   }
 
+  // [C3] The forked directory may be gone or on another machine, so the others are asked.
+  Status CheckHidesNoFork(const JoinFile& joiner, const MembersResult& cluster) const {
+    if (joiner.replaces == NodeId{} || joiner.replaces == NodeId(flags_.abandon))
+      return Status::Ok();
+    for (const auto& [node, verdict] : detail::AskVerdicts(call_, cluster)) {
+      if (verdict.next_step.find(paxos::detail::kRepairOfFork) == std::string::npos) continue;
+      return {ErrorCode::kConflict, paxos::detail::ReasonAndStep(verdict) +
+                                        ". If nothing relies on tokens, add --abandon " +
+                                        ShortText(joiner.replaces)};
+    }
+    return Status::Ok();
+  }
+
   paxos::Result<JoinFile> Resume(const JoinFile& pending) {
     if (IsMadeBy(flags_, pending)) return MakeDisk(pending);
     return Status(ErrorCode::kConflict, "an earlier `lockd join` has begun to make " + path() +
@@ -239,6 +255,7 @@ class Joining {
     paxos::Result<JoinFile> joiner = PlanNewMember(flags_, *cluster, begun);
     if (!joiner.has_value()) return joiner;
     if (Status fine = Check(found, *cluster, *joiner); !fine.ok()) return fine;
+    if (Status whole = CheckHidesNoFork(*joiner, *cluster); !whole.ok()) return whole;
     if (Status vacant = CheckOustsNobody(*joiner, cluster->members); !vacant.ok()) return vacant;
     if (Status noted = directory_.Begin(*joiner); !noted.ok()) return noted;
     return flags_.no_add ? MakeDisk(*joiner) : AddAndMakeDisk(*joiner);
