@@ -5,6 +5,12 @@
 #include <utility>
 
 namespace paxos::detail {
+namespace {
+
+// Of an adopted session only the number is known, so its tie is not sent.
+bool SaysAnything(const Tie& tie) { return tie != Tie{tie.session}; }
+
+}  // namespace
 
 void ClientTies::OnConnected(std::optional<ServerKind> server) {
   server_ = server;
@@ -20,8 +26,7 @@ void ClientTies::OnConfirmed() {
 void ClientTies::SendIfDue(std::vector<SessionRequest>& requests) {
   if (!std::exchange(is_due_, false)) return;
   Ties known;
-  std::ranges::copy_if(ties_, std::back_inserter(known),
-                       [](const Tie& tie) { return tie != Tie{tie.session}; });
+  std::ranges::copy_if(ties_, std::back_inserter(known), SaysAnything);
   has_named_sessions_ = !known.empty();
   requests.push_back({kTieRequest, Question{Encode(known)}});
 }
@@ -37,7 +42,8 @@ std::set<SessionId> ClientTies::Begin(Tie newest, std::set<SessionId> closing) {
   std::erase_if(ties_, [&](const Tie& tie) {
     return tie.session == newest.session || !closing.contains(tie.session);
   });
-  if (ties_.size() == kTiesMax) ties_.erase(ties_.begin());
+  if (std::cmp_greater_equal(std::ranges::count_if(ties_, SaysAnything), kTiesMax))
+    ties_.erase(std::ranges::find_if(ties_, SaysAnything));
   for (const Tie& kept : ties_) closing.erase(kept.session);
   ties_.push_back(newest);
   is_due_ = has_named_sessions_;

@@ -145,5 +145,14 @@ TEST_F(SessionClientTiesTest, U1_ALeftoverOlderServerEndsNeitherASessionNorItsCl
   EXPECT_TRUE(client.IsPending(close));
 }
 
+TEST(ClientTiesTest, AnyNumberOfAdoptedSessionsCanBeClosedAtOnce) {
+  detail::ClientTies ties;
+  std::set<SessionId> closing;
+  for (SessionId session{1}; closing.size() < 2 * detail::kTiesMax; ++session) {
+    EXPECT_TRUE(ties.Begin({session}, closing).empty());
+    closing.insert(session);
+  }
+}
+
 }  // namespace
 }  // namespace paxos::client_ties_test
