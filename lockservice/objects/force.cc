@@ -33,7 +33,8 @@ bool MayBeForce(const LeaseCall& call) {
 bool IsAnotherClient(const Origin& caller, const Origin& holder) {
   const auto host = [](std::string_view address) { return address.substr(0, address.rfind(':')); };
   return !holder.address.empty() &&
-         (host(caller.address) != host(holder.address) || caller.program != holder.program);
+         (host(caller.address) != host(holder.address) || caller.program != holder.program ||
+          caller.user != holder.user);
 }
 
 Force Force::Of(const LeaseCall& call, Origin caller) {

@@ -34,7 +34,7 @@ std::string LockSpec::ForceAgainst(const Hold& hold) const {
   const auto client = [](const lockservice::Origin& origin) {
     return std::pair(origin.address.substr(0, origin.address.rfind(':')), origin.program);
   };
-  bool is_force = !of.address.empty() && client(by) != client(of);
+  bool is_force = !of.address.empty() && (client(by) != client(of) || by.user != of.user);
   if (const auto* edit = std::get_if<lockservice::EditKeys>(&action);
       edit && edit->writer != LeaseId{} && tenant.door == lockservice::Door::kZooKeeper)
     is_force = edit->writer != hold.holder.session;
