@@ -29,4 +29,16 @@ MemberVerdicts AskVerdicts(const MembersCall& call, const MembersResult& cluster
   return verdicts;
 }
 
+paxos::Status CheckHasNoFork(MembersCall call, MembersResult cluster) {
+  call.endpoints.clear();  // the member that is to go may hang
+  std::erase_if(cluster.members.members, [&](const paxos::MemberStatus& each) {
+    return each.member.node != cluster.members.leader;
+  });
+  for (const auto& [node, verdict] : AskVerdicts(call, cluster)) {
+    if (verdict.next_step.find(paxos::detail::kRepairOfFork) != std::string::npos)
+      return {paxos::ErrorCode::kConflict, paxos::detail::ReasonAndStep(verdict)};
+  }
+  return paxos::Status::Ok();
+}
+
 }  // namespace lockservice::detail

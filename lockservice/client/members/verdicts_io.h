@@ -13,4 +13,8 @@ using MemberVerdicts = std::map<paxos::NodeId, paxos::ServerVerdict>;
 // A server that does not answer is left out, and so is one of release 0.4 or earlier.
 MemberVerdicts AskVerdicts(const MembersCall& call, const MembersResult& cluster);
 
+// [C3] kConflict, with the advice, if the leader knows of a fork. Dropping the other side would
+// hide the fork, and fencing tokens could go back.
+paxos::Status CheckHasNoFork(MembersCall call, MembersResult cluster);
+
 }  // namespace lockservice::detail

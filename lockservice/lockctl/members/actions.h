@@ -20,6 +20,7 @@ struct MemberFlags {
   std::optional<std::uint32_t> priority{};
   std::optional<std::chrono::milliseconds> wait{};
   bool read_replica = false;
+  bool despite_fork = false;
 
   // The server that `add` or `replace` brings in, with node 0 if that is not given.
   [[nodiscard]] paxos::MemberInfo newcomer() const {

@@ -102,6 +102,11 @@ int UseMembers(const Settings& settings, const MemberFlags& flags) {
   if (flags.action == "ls") return ListMembers(settings);
   const paxos::Result<MembersResult> before = AskLeaderForMembers(MembersCallFor(settings));
   if (!before.has_value()) return FailToAsk(before.error());
+  if ((flags.action == "remove" || !flags.new_name.empty()) && !flags.despite_fork) {
+    if (const Status whole = detail::CheckHasNoFork(MembersCallFor(settings), *before); !whole.ok())
+      return Fail(ExitCode::kConfig,
+                  whole.message() + ". If nothing relies on tokens, add --despite-fork");
+  }
   const Changing changing{settings, *before, flags.wait};
   if (flags.action == "add") return AddServer(changing, flags);
   if (flags.action == "replace") return ReplaceServer(changing, flags);
@@ -152,6 +157,8 @@ Command MemberCommand() {
               OptionalNumberInto(flags->priority, UINT32_MAX));
   options.AddFlag("--read-replica", "For add: the server gets no vote",
                   [flags] { flags->read_replica = true; });
+  options.AddFlag("--despite-fork", "Drop a member although the log has forked; tokens may go back",
+                  [flags] { flags->despite_fork = true; });
   options.Add("-w,--wait", "Stop waiting after so long; 0: once the change has begun",
               DurationInto(flags->wait));
   command.Does([flags](const Settings& settings) { return UseMembers(settings, *flags); });

@@ -206,13 +206,10 @@ class Joining {
   Status CheckHidesNoFork(const JoinFile& joiner, const MembersResult& cluster) const {
     if (joiner.replaces == NodeId{} || joiner.replaces == NodeId(flags_.abandon))
       return Status::Ok();
-    for (const auto& [node, verdict] : detail::AskVerdicts(call_, cluster)) {
-      if (verdict.next_step.find(paxos::detail::kRepairOfFork) == std::string::npos) continue;
-      return {ErrorCode::kConflict, paxos::detail::ReasonAndStep(verdict) +
-                                        ". If nothing relies on tokens, add --abandon " +
-                                        ShortText(joiner.replaces)};
-    }
-    return Status::Ok();
+    Status whole = detail::CheckHasNoFork(call_, cluster);
+    if (whole.ok()) return whole;
+    return {whole.code(), whole.message() + ". If nothing relies on tokens, add --abandon " +
+                              ShortText(joiner.replaces)};
   }
 
   paxos::Result<JoinFile> Resume(const JoinFile& pending) {
