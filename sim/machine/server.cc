@@ -41,16 +41,17 @@ void MachineServer::OnBytes(Instant now, SocketId from, std::string_view bytes) 
     return gate_.OnTies(asker.connection, std::get<Question>(request.body).payload);
   const std::optional<SessionId> session = paxos::detail::SessionNamedIn(request.body);
   if (!session || gate_.Admits(asker.connection, {*session})) return Serve(asker, request.body);
-  using Finding = paxos::detail::SessionGate::Finding;
-  gate_.Examine(now, asker, {*session}, [this, request, session](const Asker& to, Finding finding) {
-    if (finding == Finding::kOwn) return Serve(to, request.body);
-    // All clients are of this cluster, so only a session that has ended may be turned away.
-    PAXOS_CHECK(
-        "X1",
-        session->value() <= server_.applied().value() && !server_.sessions().IsAlive(*session),
-        *session);
-    OnAnswer(to, EncodedResult{EncodeResult(SessionError::kExpired), server_.applied()});
-  });
+  using GateFinding = paxos::detail::SessionGate::Finding;
+  gate_.Examine(
+      now, asker, {*session}, [this, request, session](const Asker& to, GateFinding finding) {
+        if (finding == GateFinding::kOwn) return Serve(to, request.body);
+        // All clients are of this cluster, so only a session that has ended may be turned away.
+        PAXOS_CHECK(
+            "X1",
+            session->value() <= server_.applied().value() && !server_.sessions().IsAlive(*session),
+            *session);
+        OnAnswer(to, EncodedResult{EncodeResult(SessionError::kExpired), server_.applied()});
+      });
 }
 
 void MachineServer::Serve(const Asker& asker, const SessionRequestBody& request) {
