@@ -1,6 +1,7 @@
 #include "net/peers/installation.h"
 
 #include "net/tcp_transport.h"
+#include "paxos/check.h"
 
 namespace paxos::net::detail {
 
@@ -20,6 +21,7 @@ Levels Installation::TakeLevelsKnownAt(NodeId dialed) {
 void Installation::OnOwnId() {
   is_own_ = true;
   GoBy(table_.events->OwnInstance());
+  PAXOS_CHECK("N3", known_.HasId(), known_);
 }
 
 // Whoever knows of a change of members that this node lacks has passed the id in the log.

@@ -148,7 +148,7 @@ Result<SalvageInfo> Salvage(const ServiceOptions& options, const std::string& pa
   if (storage::ReadIdentity(directory) && !detail::IsDirectoryOfService(directory))
     return Status(
         ErrorCode::kForeign,
-        directory + " is no Service's directory. For that of a lock server, use `lockd salvage`");
+        directory + " is no Service's directory. Salvage it with the program that wrote it");
   const auto with_machine = [&](const detail::MachineUse& use) {
     detail::History history(directory, detail::LogNothing);
     return detail::InSessions(options, make_machine(),
