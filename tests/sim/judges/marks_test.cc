@@ -76,13 +76,13 @@ MarkSet MarksOfShortRuns(const FaultClasses& allowed) {
 
 bool Has(const MarkSet& set, PaxosMark mark) { return set.Has(static_cast<std::size_t>(mark)); }
 
-// But for what the healing itself does to those it leaves behind: leaders among them crash.
+// But for what the healing itself does to those it leaves behind: they crash, as leaders too, and
+// with votes that are not synced yet.
 TEST(PaxosMarksTest, WithoutFaultsNothingRareHappens) {
   const MarkSet marks = MarksOfShortRuns(FaultClasses{});
-  for (const PaxosMark mark :
-       {PaxosMark::kTwoLeaders, PaxosMark::kVoidCommands, PaxosMark::kSyncFails,
-        PaxosMark::kVoteForgotten, PaxosMark::kAwakesDeposed, PaxosMark::kMessageOfEarlierLife,
-        PaxosMark::kThirdBallotOfASlot}) {
+  for (const PaxosMark mark : {PaxosMark::kTwoLeaders, PaxosMark::kVoidCommands,
+                               PaxosMark::kSyncFails, PaxosMark::kAwakesDeposed,
+                               PaxosMark::kMessageOfEarlierLife, PaxosMark::kThirdBallotOfASlot}) {
     EXPECT_FALSE(Has(marks, mark)) << PaxosMarkTable()[static_cast<std::size_t>(mark)].name;
   }
 }
