@@ -5,6 +5,7 @@
 #include <set>
 
 #include "lockservice/client/members/link_io.h"
+#include "paxos/compare/comparison.h"
 
 namespace lockservice::detail {
 
