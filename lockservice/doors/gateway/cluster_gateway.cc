@@ -21,7 +21,7 @@ constexpr std::chrono::seconds kFirstWaitMin{1};
 constexpr std::size_t kWaitLanes = 5;  // the last one for the reserve of the budget
 constexpr std::size_t kBytesOfARequest = 1024;
 constexpr std::size_t kLongBytes = kBytesOfARequest + 4096;
-// An origin must not make a request too long for the leader.
+// An origin must not make a request too long for the leader, or for a slot of its log.
 constexpr std::size_t kTracedBytesMax = kRequestBytesMax - 16 * 1024;
 
 // About the memory that it takes until it is answered.
@@ -159,7 +159,9 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   asked.audited = access_.Follow(caller, operation);
   if (!access_.ReadsAll(caller)) asked.restricted = std::make_unique<Caller>(caller);
   const std::uint32_t level = server_.node().replica().learner().position().levels.machine;  // [U1]
-  const bool records_force = call != nullptr && level >= kForceLevel && bytes <= kTracedBytesMax;
+  const std::size_t traced_max =
+      std::min(kTracedBytesMax, server_.node().replica().options().batch_bytes_max);
+  const bool records_force = call != nullptr && level >= kForceLevel && bytes <= traced_max;
   if (records_force) ExpireIfDestroyedByAnother(server_.locks(), caller, *call);
   if ((records_force && lockservice::detail::MayBeForce(*call)) ||
       (call != nullptr && LeasesOpenedBy(call->action) > 0 && level >= kOriginsLevel)) {
