@@ -307,6 +307,11 @@ endif()
 add_test(NAME CaseTest.H1_AVoterCatchesUpFromTheOnlySoundPeer COMMAND paxsim run --seed 391231001165 --workload ledger)
 set_tests_properties(CaseTest.H1_AVoterCatchesUpFromTheOnlySoundPeer PROPERTIES LABELS process)
 
+# The leader's reply reaches a node in doubt before its first heartbeat does.
+add_test(NAME CaseTest.N2_AnAttemptBeforeTheFirstHeartbeatCounts
+  COMMAND paxsim run --seed 681000569 --workload ledger --noise 30)
+set_tests_properties(CaseTest.N2_AnAttemptBeforeTheFirstHeartbeatCounts PROPERTIES LABELS process)
+
 # A change that breaks a planted bug's patch mends it, so this is a test like any other.
 add_test(NAME MutantsTest.EveryPatchStillApplies
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run --check)

@@ -5,6 +5,18 @@
 #include "paxos/reads/read_index.h"
 
 namespace paxos::detail {
+namespace {
+
+// For so many election time-outs after a heartbeat, a node in doubt assumes that there is a leader.
+constexpr int kLeaderSeenFor = 8;
+
+// A leader refuses, and names a ballot of its own. So may a node that has led or campaigned before.
+bool MayComeFromLeader(NodeId from, const PreVoteReply& reply) {
+  return reply.answer == PreVoteAnswer::kRefused && reply.promised.node == from &&
+         !IsForRecovery(reply.promised);
+}
+
+}  // namespace
 
 bool Doubt::Forbids(const Message& message) {
   if (const auto* prepare = std::get_if<Prepare>(&message)) return !IsForRecovery(prepare->ballot);
@@ -28,7 +40,7 @@ std::set<NodeId> Doubt::Witnesses(const ReplicaView& view) const {
 
 // It bridges the election that an attempt causes.
 bool Doubt::SeesLeader(const ReplicaView& view) const {
-  return view.now < leader_heard_ + 8 * view.options.election_timeout_max;
+  return view.now < leader_heard_ + kLeaderSeenFor * view.options.election_timeout_max;
 }
 
 bool Doubt::MustWait(const ReplicaView& view) const {
@@ -62,6 +74,12 @@ void Doubt::Ask(const ReplicaView& view, Outbox& outbox, const PreVote& question
 bool Doubt::OnReply(const ReplicaView& view, NodeId from, const PreVoteReply& reply) {
   if (reply.ballot != question_) return false;
   answered_.insert(from);
+  // On a new link, a leader's reply can come before its first heartbeat. The reply is less certain,
+  // so it stands for one time-out: this attempt is counted, but only heartbeats delay the next.
+  if (from != view.self() && MayComeFromLeader(from, reply)) {
+    const Duration head_start = (kLeaderSeenFor - 1) * view.options.election_timeout_max;
+    leader_heard_ = std::max(leader_heard_, view.now - head_start);
+  }
   if (!std::ranges::includes(answered_, Witnesses(view))) return false;
   question_ = {};
   attempted_ = view.now;
