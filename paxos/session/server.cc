@@ -149,6 +149,7 @@ void SessionServer::OnKeepAlive(Instant now, const Asker& asker, SessionId sessi
 void SessionServer::Read(Instant now, const Asker& asker, Look look) {
   now_ = now;
   if (node_.failed()) return Answer(asker, WhereToAsk(std::nullopt));
+  if (node_.replica().Differs() && !IsLeading()) return AnswerWhereToAsk(asker);  // [C4]
   const std::optional<PendingId> id =
       requests_.Add(PendingRequest{.asker = asker, .subject = std::move(look), .asked = now});
   if (!id) return Answer(asker, RetryReason::kOverloaded);

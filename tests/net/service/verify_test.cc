@@ -61,7 +61,7 @@ TEST_F(VerifyTest, C4_AStateThatNoReplyShowsIsNamedInTheResultTheLogAndTheMetric
   while (!Says(services_['a']->metrics(), sample)) ASSERT_LT(std::chrono::steady_clock::now(), end);
 }
 
-TEST_F(VerifyTest, C4_AnOutvotedServerGivesNoBackupAlsoAfterARestartWithoutItsPeers) {
+TEST_F(VerifyTest, C4_AnOutvotedServerGivesNoAnswerAndNoBackupAlsoAfterARestartWithoutItsPeers) {
   FoundWith("abc", [](char name) {
     auto machine = std::make_unique<Tally>();
     machine->sum = name == 'b' ? 1 : 0;
@@ -71,6 +71,9 @@ TEST_F(VerifyTest, C4_AnOutvotedServerGivesNoBackupAlsoAfterARestartWithoutItsPe
   const auto end = std::chrono::steady_clock::now() + kPatience;
   while (services_['b']->status().verdict.state != ServerState::kDiffering)
     ASSERT_LT(std::chrono::steady_clock::now(), end);
+  while (services_['b']->status().verdict.is_ready)  // it may have to hand over first
+    ASSERT_LT(std::chrono::steady_clock::now(), end);
+  EXPECT_EQ(*ClientOf('b')->Ask("sum").get(), "0");
   services_.clear();
   Start('b');
   const ClientOptions only_b{.servers = ClientAddress('b'), .timeout = std::chrono::seconds{1}};

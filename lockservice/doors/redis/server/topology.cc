@@ -135,6 +135,13 @@ bool MayHaveMissedASwitch(Gateway& gateway) {
   return peeked.has_value() && peeked->age.value_or(kUnfitMax) >= kUnfitMax;
 }
 
+// [C4] An outvoted server is ready only while it has to lead.
+bool IsUnfitMaster(const StatusResult& status) {
+  const bool is_outvoted = status.verdict && !status.verdict->is_ready &&
+                           status.verdict->state == paxos::ServerState::kDiffering;
+  return !status.leader || status.role == "failed" || is_outvoted;
+}
+
 }  // namespace
 
 bool Topology::IsLost(paxos::NodeId master, const StatusResult& own,
@@ -143,8 +150,7 @@ bool Topology::IsLost(paxos::NodeId master, const StatusResult& own,
   if (member == members.end()) return true;
   const std::optional<StatusResult>& status = member->status;
   if (status && status->redis_address.empty()) return true;
-  const bool is_unfit = status ? own.leader && (!status->leader || status->role == "failed")
-                               : !member->trouble.empty();
+  const bool is_unfit = status ? own.leader && IsUnfitMaster(*status) : !member->trouble.empty();
   const paxos::Instant now = context_.platform.Now();
   if (!is_unfit || !context_.gateway.CheckReady().ok()) {
     unfit_since_.reset();
