@@ -14,7 +14,8 @@ using MemberVerdicts = std::map<paxos::NodeId, paxos::ServerVerdict>;
 MemberVerdicts AskVerdicts(const MembersCall& call, const MembersResult& cluster);
 
 // [C3] kConflict, with the advice, if the leader knows of a fork. Dropping the other side would
-// hide the fork, and fencing tokens could go back.
-paxos::Status CheckHasNoFork(MembersCall call, MembersResult cluster);
+// hide the fork, and fencing tokens could go back. kUnavailable if the leader, whose listing
+// `cluster` is, answers neither at its own address nor at one of the call's endpoints.
+paxos::Status CheckHasNoFork(const MembersCall& call, MembersResult cluster);
 
 }  // namespace lockservice::detail

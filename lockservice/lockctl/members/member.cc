@@ -103,7 +103,9 @@ int UseMembers(const Settings& settings, const MemberFlags& flags) {
   const paxos::Result<MembersResult> before = AskLeaderForMembers(MembersCallFor(settings));
   if (!before.has_value()) return FailToAsk(before.error());
   if ((flags.action == "remove" || !flags.new_name.empty()) && !flags.despite_fork) {
-    if (const Status whole = detail::CheckHasNoFork(MembersCallFor(settings), *before); !whole.ok())
+    const Status whole = detail::CheckHasNoFork(MembersCallFor(settings), *before);
+    if (!whole.ok() && whole.code() != paxos::ErrorCode::kConflict) return FailToAsk(whole);
+    if (!whole.ok())
       return Fail(ExitCode::kConfig,
                   whole.message() + ". If nothing relies on tokens, add --despite-fork");
   }

@@ -207,7 +207,7 @@ class Joining {
     if (joiner.replaces == NodeId{} || joiner.replaces == NodeId(flags_.abandon))
       return Status::Ok();
     Status whole = detail::CheckHasNoFork(call_, cluster);
-    if (whole.ok()) return whole;
+    if (whole.ok() || whole.code() != paxos::ErrorCode::kConflict) return whole;
     return {whole.code(), whole.message() + ". If nothing relies on tokens, add --abandon " +
                               ShortText(joiner.replaces)};
   }
