@@ -162,9 +162,13 @@ class Adviser {
     }
     if (may_be_new && IsGone() && !found_.pending) {
       SayHowToAdd();
+    } else if (const std::string down = NamesOfOtherVotersDown(); !down.empty()) {
+      Say("Keep this server running, since other voters are down or behind: " + down +
+          ". See `lockctl status`.");
     } else if (!verdict_) {
       Say("Only the server knows its verdict. Name it in --endpoints, or see `lockctl status`. To "
-          "have its log checked, stop the server and ask again.");
+          "have its log checked, stop the server while a majority serves without it, and ask "
+          "again.");
     } else if (verdict_->reason.empty()) {
       Say("Nothing is to be done. To have its log checked, stop the server and ask again.");
     }
@@ -273,6 +277,18 @@ class Adviser {
   [[nodiscard]] bool IsGone() const {
     return diagnosis_.cluster && !HasNoLeader() && found_.node() != NodeId{} &&
            FindMember(diagnosis_.cluster->members, found_.node()) == nullptr;
+  }
+
+  [[nodiscard]] std::string NamesOfOtherVotersDown() const {
+    std::string names;
+    if (!diagnosis_.cluster) return names;
+    const paxos::MembersStatus& members = diagnosis_.cluster->members;
+    for (const paxos::MemberStatus& each : members.members) {
+      if (each.member.role != paxos::MemberRole::kVoter || each.member.node == found_.node())
+        continue;
+      if (IsDown(members, each)) names += (names.empty() ? "" : ", ") + each.member.name;
+    }
+    return names;
   }
 
   // Whose disk it may have been.
