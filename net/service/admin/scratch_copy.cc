@@ -24,6 +24,21 @@ Status AsOwnFailure(const Status& status) {
               ". Set TMPDIR to a writable folder with free space"};
 }
 
+// Unlike std::filesystem::copy, it tells which of the two disks has failed.
+Status CopyToScratch(const std::string& from, const std::string& to) {
+  constexpr std::size_t kCopiedAtOnce = 1U << 20U;
+  Result<storage::FileReader> source = storage::FileReader::Open(from);
+  if (!source) return source.error();
+  const auto target = storage::FileSystem::Posix().Create(to);
+  if (!target) return AsOwnFailure(target.error());
+  for (std::uint64_t offset = 0;; offset += kCopiedAtOnce) {
+    const Result<std::string_view> piece = source->Read(kCopiedAtOnce);
+    if (!piece) return piece.error();
+    const Status written = (*target)->WriteAt(offset, *piece);
+    if (!written.ok() || piece->size() < kCopiedAtOnce) return AsOwnFailure(written);
+  }
+}
+
 }  // namespace
 
 ScratchCopy::~ScratchCopy() {
@@ -59,10 +74,19 @@ Status ScratchCopy::MakeOpenable(const std::string& directory, const storage::Id
 Status ScratchCopy::CopyFolder(const std::string& name) {
   const std::string folder = original_ + "/" + name;
   if (!storage::Exists(folder).value_or(true)) return Status::Ok();
+  const auto entries = storage::ListDirectory(folder);
+  if (!entries) return entries.error();
   std::error_code error;
-  std::filesystem::copy(folder, path_ + "/" + name, std::filesystem::copy_options::recursive,
-                        error);
-  return error ? SystemFailure("copy", folder, error.value()) : Status::Ok();
+  std::filesystem::create_directory(path_ + "/" + name, error);
+  if (error) return AsOwnFailure(SystemFailure("make a folder in", path_, error.value()));
+  for (const std::string& entry : *entries) {
+    const std::filesystem::path inner = std::filesystem::path(name) / entry;
+    Status copied = std::filesystem::is_directory(original_ / inner, error)
+                        ? CopyFolder(inner)
+                        : CopyToScratch(original_ / inner, path_ / inner);
+    if (!copied.ok()) return copied;
+  }
+  return Status::Ok();
 }
 
 // What is missing stays so: the opening says what that means.
@@ -90,9 +114,11 @@ Status ScratchCopy::LinkAllIn(const std::string& folder, const std::string& name
 
 Status ScratchCopy::OfOriginal(const Status& status) const {
   if (status.ok() || path_.empty() || status.code() == kOwnFailure) return status;
-  // Nothing is written to the original, so it is never the one that is full.
+  // Nothing is written to the original, so it is never the one that is full or fails a write.
   if (status.reason() == ErrorReason::kDiskFull) return AsOwnFailure(status);
   std::string text = status.message();
+  for (const char* call : {"create ", "write ", "sync ", "rename "})
+    if (text.find(call + path_) != std::string::npos) return AsOwnFailure(status);
   for (std::size_t at = text.find(path_); at != std::string::npos;
        at = text.find(path_, at + original_.size()))
     text.replace(at, path_.size(), original_);

@@ -1,4 +1,5 @@
 #include "net/service/admin.h"
+#include "net/service/admin/scratch_copy.h"
 #include "net/service/host.h"
 #include "storage/data_directory.h"
 #include "tests/net/service/cluster.h"
@@ -83,6 +84,26 @@ TEST_P(SalvageTest, AWholeDirectoryGivesEveryCallWithoutAWarning) {
   EXPECT_EQ(Rescue(), "ABCDEFGH");
   EXPECT_FALSE(Says(said_, "warning")) << said_;
   EXPECT_EQ(Salvage(OptionsOf('a'), file_, Machine).error().code(), ErrorCode::kConflict);
+}
+
+TEST_P(SalvageTest, AFailureOfTheScratchFolderIsNoDamageOfTheDirectory) {
+  detail::ScratchCopy copy;
+  ASSERT_EQ(copy.Make(directory_), Status::Ok());
+  const auto code_of = [&](const char* call) {
+    return copy.OfOriginal(storage::SystemFailure(call, copy.path() + "/db/7.ldb", EIO)).code();
+  };
+  EXPECT_EQ(code_of("write"), detail::ScratchCopy::kOwnFailure);
+  EXPECT_EQ(code_of("read"), ErrorCode::kIo);
+
+  fs::create_directories(directory_ / "own/inner");
+  fs::copy(directory_ / "identity", directory_ / "own/inner/file");
+  fs::resize_file(directory_ / "own/inner/file", 2U << 20U);
+  const std::string target = copy.path() + "/own/inner/file";
+  EXPECT_EQ(copy.CopyFolder("own"), Status::Ok());
+  EXPECT_TRUE(BytesOf(target) == BytesOf(directory_ / "own/inner/file"));
+  fs::remove(target);
+  fs::create_directory(target);
+  EXPECT_EQ(copy.CopyFolder("own").code(), detail::ScratchCopy::kOwnFailure);
 }
 
 TEST_P(SalvageTest, AnEntryThatTheSnapshotCoversIsNotNeeded) {
