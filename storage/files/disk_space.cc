@@ -77,7 +77,10 @@ Result<std::uint64_t> DiskSpace::NeededToStart() const {
   if (!stored) return stored.error();
   const Result<std::uint64_t> merge = NeededToMerge();
   if (!merge) return merge.error();
-  return reserve_ + std::min({*merge, *stored, ~reserve_});
+  // If the large tables are merged while the opening still reads them, LevelDB deletes them only
+  // after it has filled the next log and made a table of it.
+  const std::uint64_t until_deleted = *merge > merge_max_ ? 2 * buffer_ : 0;
+  return reserve_ + std::min(std::min(*merge, *stored) + until_deleted, ~reserve_);
 }
 
 Status DiskSpace::CheckStart() const {
