@@ -34,6 +34,11 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS slow_tests.txt)
 file(STRINGS slow_tests.txt slow_tests REGEX "^[^#]")
 list(JOIN slow_tests ":" slow_tests)
 
+# CI does not build this one with AddressSanitizer, so there its tests run with the slow ones.
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=address")
+  list(REMOVE_ITEM quick_binaries lockservice_test)
+endif()
+
 # Under ThreadSanitizer, the labels of these programs' tests begin with threads-. CI builds and runs only those.
 set(threaded_binaries "")
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=thread")
