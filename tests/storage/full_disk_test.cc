@@ -176,6 +176,8 @@ TEST_F(FullDiskTest, ItStopsInTimeAndGoesOnWithAsMuchAsItAsksFor) {
     const Status status = Write(**storage, 20);
     EXPECT_TRUE(status.ok()) << status.ToString();
   }
+  // The next start asks for as much again, and those batches have used 2.5 MiB of it.
+  OccupyBytes(occupied_ - 3 * kMiB);
   ExpectAllThere();
 }
 
