@@ -90,10 +90,12 @@ Status DiskSpace::CheckStart() const {
 
 Status DiskSpace::CheckOpened(std::uint64_t table_bytes) const {
   const Result<std::uint64_t> needed = NeededToStart();
-  const Result<std::uint64_t> tables = BytesOf(directory_ + "/db", ".ldb");
+  // A merge may write or delete tables meanwhile, so they are counted before and after the space.
+  const Result<std::uint64_t> before = BytesOf(directory_ + "/db", ".ldb");
   const Result<std::uint64_t> free = files_.FreeBytes(directory_);
-  if (needed && tables && free) {
-    const std::uint64_t comes_back = *tables - std::min(*tables, table_bytes);
+  const Result<std::uint64_t> after = BytesOf(directory_ + "/db", ".ldb");
+  if (needed && before && free && after) {
+    const std::uint64_t comes_back = std::max({*before, *after, table_bytes}) - table_bytes;
     if (*free + comes_back >= *needed) return Status::Ok();
   }
   return CheckStart();

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "storage/contract/contract.h"
+#include "storage/files/disk_space.h"
 #include "tests/storage/leveldb_disk.h"
 #include "tests/storage/small_disk.h"
 #include "tests/storage/wrapped_file_system.h"
@@ -179,6 +180,28 @@ TEST_F(FullDiskTest, ItStopsInTimeAndGoesOnWithAsMuchAsItAsksFor) {
   // The next start asks for as much again, and those batches have used 2.5 MiB of it.
   OccupyBytes(occupied_ - 3 * kMiB);
   ExpectAllThere();
+}
+
+// A merge writes a table just before the first look at the free space.
+class MergingDisk final : public WrappedFileSystem {
+ public:
+  MergingDisk() : WrappedFileSystem(&FileSystem::Posix()) {}
+  Result<std::uint64_t> FreeBytes(const std::string& path) override {
+    std::ofstream(path + "/db/000099.ldb") << std::string(4 * kMiB, 't');
+    return WrappedFileSystem::FreeBytes(path);
+  }
+
+ private:
+  Status Around(const Intent& /*intent*/, const std::function<Status()>& act) override {
+    return act();
+  }
+};
+
+TEST_F(FullDiskTest, WhatAMergeWritesWhileAStartCountsIsTakenForFree) {
+  MergingDisk merging;
+  FillWithOthers();
+  Obey(DiskSpace(FileSystem::Posix(), directory_, Options()).CheckStart());
+  EXPECT_EQ(DiskSpace(merging, directory_, Options()).CheckOpened(0), Status::Ok());
 }
 
 // As after an update from commit b7fad76, whose buffer was four times as large.
