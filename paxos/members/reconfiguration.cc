@@ -90,8 +90,9 @@ Reconfiguration::Progress Reconfiguration::Ask(const ReplicaView& view, const Fo
 
 bool Reconfiguration::Settle(const ReplicaView& view, const Followers& followers) {
   if (next_ || !KnowsNewestMembers(view)) return false;
-  if (view.configurations().newest().version == 0)  // only the founders' priorities can be due
-    return std::ranges::any_of(view.options.known_members, &MemberInfo::priority);
+  // The founders have no step to take. Only a mark [C4] or their priorities can move the lead.
+  if (view.configurations().newest().version == 0)
+    return view.Differs() || std::ranges::any_of(view.options.known_members, &MemberInfo::priority);
   next_ = PlanStep(Survey(view, followers), view.self(), view.proposer.leading()->next_slot);
   return !next_;
 }

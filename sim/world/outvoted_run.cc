@@ -13,11 +13,13 @@ class OutvotedRun final : private SmallWorld {
   explicit OutvotedRun(Swarm swarm) : SmallWorld(std::move(swarm)) {}
 
   bool Run() {
+    const bool is_preferred = random().Chance(1, 2);
     for (Host& each : hosts()) {
-      each.Join({{.node = wrong_.id(), .priority = 1}});
+      if (is_preferred) each.Join({{.node = wrong_.id(), .priority = 1}});
       each.Start();
     }
     Choose(wrong_, LogUniform(random(), 1, 20));
+    if (!is_preferred) wrong_.Campaign();
     Pass(seconds{4});
     Corrupt(wrong_);
     Compare();
