@@ -15,9 +15,7 @@ namespace {
 // Without a verdict for a server of release 0.4 or earlier.
 using HeardVerdicts = std::map<paxos::NodeId, std::optional<paxos::ServerVerdict>>;
 
-// Ends early when `wanted` has answered, since others may hang.
-HeardVerdicts HearVerdicts(const MembersCall& call, const MembersResult& cluster,
-                           std::optional<paxos::NodeId> wanted) {
+HeardVerdicts HearVerdicts(const MembersCall& call, const MembersResult& cluster) {
   constexpr std::chrono::seconds kAskingAllMax{2};
   std::set<std::string> addresses(call.endpoints.begin(), call.endpoints.end());
   for (const paxos::MemberStatus& each : cluster.members.members)
@@ -28,14 +26,8 @@ HeardVerdicts HearVerdicts(const MembersCall& call, const MembersResult& cluster
   std::list<MembersLink> links;
   for (const std::string& address : addresses)
     links.emplace_back(runtime, address, identity, StatusRequest{});
-  const auto is_wanted = [&](const MembersLink& link) {
-    return link.answer<StatusResult>() != nullptr && link.node() == wanted;
-  };
-  const auto is_over = [&] {
-    return std::ranges::any_of(links, is_wanted) ||
-           std::ranges::all_of(links, &MembersLink::is_done);
-  };
-  runtime.RunUntil(is_over, kAskingAllMax);
+  runtime.RunUntil([&] { return std::ranges::all_of(links, &MembersLink::is_done); },
+                   kAskingAllMax);
   HeardVerdicts verdicts;
   for (const MembersLink& link : links)
     if (const auto* status = link.answer<StatusResult>()) verdicts[status->node] = status->verdict;
@@ -46,7 +38,7 @@ HeardVerdicts HearVerdicts(const MembersCall& call, const MembersResult& cluster
 
 MemberVerdicts AskVerdicts(const MembersCall& call, const MembersResult& cluster) {
   MemberVerdicts verdicts;
-  for (const auto& [node, verdict] : HearVerdicts(call, cluster, std::nullopt))
+  for (const auto& [node, verdict] : HearVerdicts(call, cluster))
     if (verdict) verdicts[node] = *verdict;
   return verdicts;
 }
@@ -54,14 +46,14 @@ MemberVerdicts AskVerdicts(const MembersCall& call, const MembersResult& cluster
 paxos::Status CheckHasNoFork(const MembersCall& call, MembersResult cluster) {
   constexpr int kTries = 5;  // the leader may change, and a balancer may choose another server
   for (int tried = 0; tried < kTries; ++tried) {
-    const paxos::NodeId leader = cluster.members.node;
-    const HeardVerdicts heard = HearVerdicts(call, cluster, leader);
-    if (const auto found = heard.find(leader); found != heard.end()) {
-      const paxos::ServerVerdict verdict = found->second.value_or(paxos::ServerVerdict{});
-      if (verdict.next_step.find(paxos::detail::kRepairOfFork) == std::string::npos)
-        return paxos::Status::Ok();
-      return {paxos::ErrorCode::kConflict, paxos::detail::ReasonAndStep(verdict)};
+    const HeardVerdicts heard = HearVerdicts(call, cluster);
+    for (const paxos::MemberStatus& each : cluster.members.members) {
+      const auto found = heard.find(each.member.node);
+      if (found == heard.end() || !found->second) continue;
+      if (found->second->next_step.find(paxos::detail::kRepairOfFork) != std::string::npos)
+        return {paxos::ErrorCode::kConflict, paxos::detail::ReasonAndStep(*found->second)};
     }
+    if (heard.contains(cluster.members.node)) return paxos::Status::Ok();
     paxos::Result<MembersResult> anew = AskLeaderForMembers(call);
     if (!anew) return anew.error();
     cluster = *std::move(anew);

@@ -13,7 +13,7 @@ using MemberVerdicts = std::map<paxos::NodeId, paxos::ServerVerdict>;
 // A server that does not answer is left out, and so is one of release 0.4 or earlier.
 MemberVerdicts AskVerdicts(const MembersCall& call, const MembersResult& cluster);
 
-// [C3] kConflict, with the advice, if the leader knows of a fork. Dropping the other side would
+// [C3] kConflict, with the advice, if any member knows of a fork. Dropping the other side would
 // hide the fork, and fencing tokens could go back. kUnavailable if the leader, whose listing
 // `cluster` is, answers neither at its own address nor at one of the call's endpoints.
 paxos::Status CheckHasNoFork(const MembersCall& call, MembersResult cluster);
