@@ -17,6 +17,7 @@
 
 #include "lockservice/access/caller.h"
 #include "lockservice/doors/kit/budget.h"
+#include "lockservice/doors/kit/disputes.h"
 #include "lockservice/objects/keys/key_store.h"
 #include "lockservice/objects/leases/upkeep.h"
 #include "lockservice/protocol.h"
@@ -146,6 +147,7 @@ class Gateway {
   // as short work. Those of calls, and of reads of a lease, never wait, so renewals go first.
   virtual Pending Yield(const Caller& caller, Work work, std::function<void()> then) = 0;
   [[nodiscard]] Budgets& budgets() { return budgets_; }
+  [[nodiscard]] Disputes& disputes() { return disputes_; }
 
   // For the metrics: the door has denied a try after a read, without a Call.
   virtual void CountBusy(Door /*door*/) {}
@@ -165,6 +167,7 @@ class Gateway {
 
  private:
   Budgets budgets_;
+  Disputes disputes_;
 };
 
 inline Pending::~Pending() {

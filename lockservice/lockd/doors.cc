@@ -75,6 +75,7 @@ paxos::Status Doors::Open(DoorPlan plan) {
     port->tls = protection_.tls();
     port->admits_plain_from_afar = protection_.admits_plain();
   }
+  if (plan.only_warns_of_disputes) gateway_.disputes().OnlyWarn();
   if (plan.redis) redis_announced_ = plan.redis->announced;
   paxos::Status open =
       OpenIfPlanned(plan.redis, "open the Redis port", context_, doors::OpenRedisDoor, redis_);

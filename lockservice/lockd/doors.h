@@ -21,6 +21,7 @@ struct DoorPlan {
   std::optional<doors::RedisOptions> redis{};
   std::optional<doors::HttpOptions> http{};
   std::optional<doors::ZooKeeperOptions> zookeeper{};
+  bool only_warns_of_disputes = false;
 
   [[nodiscard]] bool empty() const { return !redis && !http && !zookeeper; }
   // Of the doors that open.

@@ -74,6 +74,7 @@ struct ServeFlags {
   bool redis_flush = false;
   bool redis_one_master = false;
   bool redis_no_lua = false;
+  std::string disputes = "refuse";
   std::string tls_directory{};  // empty: there is none, as with the next two
   std::string access_file{};
   std::string audit_file{};

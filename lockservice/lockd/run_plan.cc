@@ -85,7 +85,7 @@ Status PlanDoor(const ServeFlags& flags, const char* flag, const std::string& te
 }
 
 paxos::Result<DoorPlan> PlanDoors(const ServeFlags& flags) {
-  DoorPlan plan;
+  DoorPlan plan{.only_warns_of_disputes = flags.disputes == "warn"};
   Status planned = PlanDoor(flags, "--redis", flags.redis, plan.redis);
   if (planned.ok()) planned = PlanDoor(flags, "--http", flags.http, plan.http);
   if (planned.ok()) planned = PlanDoor(flags, "--zookeeper", flags.zookeeper, plan.zookeeper);

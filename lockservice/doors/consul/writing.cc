@@ -4,6 +4,7 @@
 
 #include "lockservice/doors/consul/entry.h"
 #include "lockservice/doors/consul/keyless.h"
+#include "lockservice/doors/leasing/guard.h"
 
 namespace lockservice::doors::consul {
 namespace {
@@ -150,12 +151,19 @@ void RemoveOneKey(const Call& call, const std::string& key, std::optional<paxos:
                                    [=] { RemoveOneKey(call, key, cas, waits - 1); });
     }
     const bool is_own_lock = look.HasClaim() && look.sight.IsOf(Door::kConsul);
-    const bool may_free = is_own_lock && !look.IsLost() && (cas || !look.stored->tie->is_guarded);
+    const bool is_live = is_own_lock && !look.IsLost();
+    const bool needs_proof = is_live && !cas && look.stored->tie->is_guarded;
+    const bool is_disputed =
+        needs_proof && look.sight.lease->tenant == call.exchange().caller().tenant();
+    Disputes& disputes = call.gateway().disputes();
+    if (is_disputed) disputes.Report(call.exchange().context(), Door::kConsul, key);
+    const bool may_free = is_live && !(needs_proof && disputes.refuses());
     if ((look.IsHeld() || look.HasClaim()) && !may_free) {
       // tooz deletes the lock of a group just before it releases it, and ignores the verdict.
       const bool is_of_tooz = key.find("/group_locks/") != std::string::npos;
       if (cas || is_of_tooz) return call.Reply(Verdict(false));
-      return call.Contest(key, [call] { call.RefuseUnoffered(kHeldKeyIsKept); });
+      const auto refuse = [call] { call.RefuseUnoffered(kHeldKeyIsKept); };
+      return is_disputed ? leasing::Contest(call, {look.stored->lease}, refuse) : refuse();
     }
     if (!look.stored || (look.sight.holder && !look.HasClaim()))
       return DeleteSavedNote(call, key, cas);
@@ -188,7 +196,8 @@ PutKey ClaimedBy(const FoundSession& found, PutKey put) {
 void EditAfterExpiry(const Call& call, const EditKeys& edit, const Call::Then<Edited>& then) {
   call.Edit(edit, {}, [call, edit, then](const Edited& edited) {
     if (edited.fault != EditFault::kGuarded) return then(edited);
-    call.exchange().After(kWaitForExpiry, [call, edit, then] { call.Edit(edit, {}, then); });
+    call.exchange().After(kWaitForExpiry,
+                          [call, edit, then] { leasing::EditUnderGuard(call, edit, {}, then); });
   });
 }
 

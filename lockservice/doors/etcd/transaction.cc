@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "lockservice/doors/etcd/rehearsal.h"
+#include "lockservice/doors/leasing/guard.h"
 #include "lockservice/objects/keys/listing.h"
 
 namespace lockservice::doors::etcd {
@@ -15,7 +16,8 @@ constexpr int kRoundsMax = 6;
 constexpr std::string_view kHeldKeyStays =
     "A key that is a lock cannot be put without a lease. If its previous holder has expired, and "
     "may come late, it is deleted or given another lease only by a kv/txn that compares its value, "
-    "lease or revision. `lockctl list` shows the locks, and `lockctl break` ends one";
+    "lease or revision. A put with its value may give it another lease too. `lockctl list` shows "
+    "the locks, and `lockctl break` ends one";
 constexpr std::string_view kHeldBelow =
     "a key that is created with a lease is the lock of its name, and a Lock, a Mutex or an "
     "election holds that name";
@@ -217,15 +219,16 @@ class Transaction {
     const PutKey* put = translation_.claiming_put();
     const LeaseId believed = put != nullptr ? put->lease.value_or(LeaseId{}) : LeaseId{};
     const bool has_writer = edit.writer != LeaseId{};
-    call_.Edit(std::move(edit), believed,
-               [this, pinned, has_writer, sent = call_.exchange().now()](const Edited& edited) {
-                 if (edited.fault == EditFault::kNone) return AnswerEdit(edited, pinned, sent);
-                 if (edited.failed_step >= pinned.size())
-                   return OnFault(edited.fault, edited.failed_step - pinned.size());
-                 const bool is_of_writer = has_writer && edited.fault == EditFault::kNoLease;
-                 if (is_fresh_ && !is_of_writer) changed_.insert(pinned[edited.failed_step]);
-                 RunAfresh();
-               });
+    leasing::EditUnderGuard(
+        call_, std::move(edit), believed,
+        [this, pinned, has_writer, sent = call_.exchange().now()](const Edited& edited) {
+          if (edited.fault == EditFault::kNone) return AnswerEdit(edited, pinned, sent);
+          if (edited.failed_step >= pinned.size())
+            return OnFault(edited.fault, edited.failed_step - pinned.size());
+          const bool is_of_writer = has_writer && edited.fault == EditFault::kNoLease;
+          if (is_fresh_ && !is_of_writer) changed_.insert(pinned[edited.failed_step]);
+          RunAfresh();
+        });
   }
 
   void AnswerEdit(const Edited& edited, const std::vector<std::string>& pinned,
@@ -250,7 +253,7 @@ class Transaction {
       case EditFault::kNoLease:
         return call_.Refuse(Code::kNotFound, kLeaseNotFound);
       case EditFault::kGuarded:
-        return RefuseGuarded(translation_.steps().at(step));
+        return call_.RefuseUnoffered(kHeldKeyStays);
       case EditFault::kOtherTenant:
         return call_.Fail({paxos::ErrorCode::kNotPermitted, Name(fault)});
       case EditFault::kFull:
@@ -262,12 +265,6 @@ class Transaction {
       default:
         return call_.Refuse(Code::kFailedPrecondition, Name(fault));
     }
-  }
-
-  void RefuseGuarded(const EditStep& step) const {
-    const auto* put = std::get_if<PutKey>(&step);
-    call_.Contest(put != nullptr ? put->name : std::get<DeleteKeys>(step).span.first,
-                  [this] { call_.RefuseUnoffered(kHeldKeyStays); });
   }
 
   // ---- holds without keys

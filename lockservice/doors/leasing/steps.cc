@@ -235,13 +235,4 @@ void Steps::Free(const std::string& name, const Sight& seen, Then<bool> then) co
       });
 }
 
-void Steps::Contest(const std::string& key, Then<> then) const {
-  const Sight sight = Glance(key).value_or(Sight{});
-  if (!feed().has_contenders || !sight.lease || sight.is_broken ||
-      sight.lease->tenant != exchange_->caller().tenant())
-    return then();
-  Act(ContestLease{{sight.lease->id}},
-      [then = std::move(then)](const OperationReply& /*reply*/) { then(); });
-}
-
 }  // namespace lockservice::doors::leasing

@@ -116,9 +116,6 @@ class Steps {
   void Try(TakeInLease in, Then<Tried> then) const;
   // Of a hold that goes on. Unless the reply is LockError::kNotHeld, the client may believe in it.
   void Rewrite(const RewriteHeld& rewrite, Then<OperationReply> then) const;
-  // After the delete of a disputed key was refused. Its lease then leaves no expiry mark, or each
-  // refusal would lead to the next.
-  void Contest(const std::string& key, Then<> then) const;
   // Frees the very grant that `seen` shows, and says whether its client still had it.
   void Free(const std::string& name, const Sight& seen, Then<bool> then) const;
 

@@ -49,7 +49,7 @@ Commands::Commands(Client& client, std::function<void()> on_answered)
     : client_(client),
       on_answered_(std::move(on_answered)),
       runner_(client.gateway(), client.grants,
-              {client.commons.options.del_rule, client.commons.context.warn,
+              {client.commons.options.del_rule, client.commons.context,
                [this](const LockRequest& request, const LockOutcome& outcome) {
                  OnOutcome(request, outcome);
                }}) {}

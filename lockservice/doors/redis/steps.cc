@@ -29,6 +29,7 @@ void Steps::Send(Operation operation, Then<OperationReply> then) {
   const auto* call = std::get_if<LeaseCall>(&operation);
   is_safe_to_repeat_ = is_safe_to_repeat_ && call != nullptr &&
                        (std::holds_alternative<KeepHeld>(call->action) ||
+                        std::holds_alternative<ContestLease>(call->action) ||
                         std::holds_alternative<RetimeHeld>(call->action));
   auto on_reply = [this, then = std::move(then)](const paxos::Result<OperationReply>& reply) {
     if (!reply.has_value() || std::holds_alternative<Denied>(*reply)) --effects_;

@@ -137,6 +137,12 @@ inline void AddServing(CLI::App& run, ServeFlags& flags) {
                  "HOST[:PORT] at which browsers reach the HTTP port through a proxy without TLS; "
                  "may be repeated")
       ->needs("--http");
+  run.add_option("--disputes", flags.disputes,
+                 "What the doors of Redis, etcd and Consul do if a client frees a lock by its name "
+                 "alone, and may be an earlier holder that comes late. refuse: it gets an error. "
+                 "warn: it frees the lock, as at the real server. Both are logged")
+      ->check(CLI::IsMember({"refuse", "warn"}))
+      ->capture_default_str();
   AddConnectionBounds(run, flags);
   AddProtection(run, flags);
   run.add_flag(

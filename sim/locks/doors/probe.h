@@ -105,6 +105,7 @@ std::unique_ptr<DoorProbe> MakeChannelProbe(const DoorProbe::Setting& setting);
 std::unique_ptr<DoorProbe> MakeOrderProbe(const DoorProbe::Setting& setting);
 std::unique_ptr<DoorProbe> MakePermitProbe(const DoorProbe::Setting& setting);
 std::unique_ptr<DoorProbe> MakeCounterProbe(const DoorProbe::Setting& setting);
+std::unique_ptr<DoorProbe> MakeDisputeProbe(const DoorProbe::Setting& setting);
 
 struct ProbeKind {
   const char* key;  // of the figure that counts what such probes have judged
@@ -119,6 +120,7 @@ inline constexpr std::array kProbeKinds{
     ProbeKind{"published", "published releases", MakeChannelProbe},
     ProbeKind{"paired", "ordered pairs", MakeOrderProbe},
     ProbeKind{"permits", "calls for permits", MakePermitProbe, 3},
-    ProbeKind{"counted", "calls to counters", MakeCounterProbe}};
+    ProbeKind{"counted", "calls to counters", MakeCounterProbe},
+    ProbeKind{"disputes", "ends of disputes", MakeDisputeProbe}};
 
 }  // namespace paxos::sim

@@ -66,7 +66,7 @@ void AddStateMetrics(MetricsText& out, const ServerFacts& facts) {
               "Tokens and revisions of the whole cluster: its grants, and its writes of keys.");
 }
 
-void AddDoorMetrics(MetricsText& out, const Overview& overview) {
+void AddDoorMetrics(MetricsText& out, const Overview& overview, const Disputes& disputes) {
   const auto add = [&](std::string_view name, std::uint64_t DoorCounts::*count, const char* help) {
     out.Family(name, "counter", help);
     for (const Door door : kCountedDoors)
@@ -80,6 +80,10 @@ void AddDoorMetrics(MetricsText& out, const Overview& overview) {
   add("forbidden_total", &DoorCounts::forbidden, "Wrong credentials, and refusals by the rules.");
   add("failures_total", &DoorCounts::failures,
       "Requests that met no leader, a bound or a timeout.");
+  out.Family("disputes_total", "counter",
+             "Requests that met a disputed lock without proof of holding it.");
+  for (const Door door : kCountedDoors)
+    out.Sample("{" + Label("door", Name(door)) + "}", disputes.CountOf(door));
 }
 
 void AddBudgetMetrics(MetricsText& out, Gateway& gateway) {
@@ -129,7 +133,7 @@ void ReplyWithMetrics(Exchange& exchange) {
   AddServerMetrics(out, facts);
   AddNodeFacts(out, NodeFactsOf(facts, overview));
   AddStateMetrics(out, facts);
-  AddDoorMetrics(out, overview);
+  AddDoorMetrics(out, overview, exchange.context().gateway.disputes());
   AddBudgetMetrics(out, exchange.context().gateway);
   AddWaitMetrics(out, overview);
   MetricsText process("process_");

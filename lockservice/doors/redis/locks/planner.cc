@@ -48,16 +48,6 @@ void Planner::PlanTry(Calls& calls) const {
   calls.emplace_back(OpenLease{request_.ttl, "", std::move(take)});
 }
 
-// A refused DEL leaves all its keys to expire. Without this, their next grants would be disputed,
-// and so on for ever.
-void Planner::PlanContests(Calls& calls) const {
-  if (!request_.frees() || del_rule_ != DelRule::kUser) return;
-  for (const LeaseView& view : seen_.views) {
-    if (view.lease && IsOfTenant(view, caller_) && IsOfRenewalsLevel(view))
-      calls.emplace_back(ContestLease{{view.lease->id}});
-  }
-}
-
 void Planner::PlanForHeld(Calls& calls) const {
   std::vector<std::string> names;
   std::vector<LeaseId> leases;
@@ -160,6 +150,16 @@ bool Planner::MayActWithoutValue(std::size_t place) const {
   if (!deadline) return true;  // a refusal would leave it for ever
   return !request_.frees() &&
          seen_.log_time + paxos::ClockDrift{}.Lengthen(request_.ttl) >= *deadline;
+}
+
+std::vector<std::string> Planner::Disputed() const {
+  std::vector<std::string> names;
+  const Planner unguarded{request_, seen_, caller_, grants_, DelRule::kAny, has_read_};
+  if (!WhyRefused() || unguarded.WhyRefused()) return names;
+  for (std::size_t place = 0; place < request_.names.size(); ++place) {
+    if (IsDisputed(place) && !IsHeld(place)) names.push_back(request_.names[place]);
+  }
+  return names;
 }
 
 std::optional<std::string> Planner::WhyRefused() const {

@@ -32,11 +32,11 @@ class Planner {
   void Plan(Calls& calls) const;
   // The same without views, for a single key that the connection took. False: that does not do.
   bool PlanFromOwnGrant(Calls& calls) const;
-  // For a request that is refused.
-  void PlanContests(Calls& calls) const;
 
   // Of a request that names no value. It names no key, since each different line is logged.
   [[nodiscard]] std::optional<std::string> WhyRefused() const;
+  // The locks whose disputes are the only reason for that.
+  [[nodiscard]] std::vector<std::string> Disputed() const;
   // [U1] Whether the servers can do what is asked.
   [[nodiscard]] paxos::Status CheckLevel() const;
   [[nodiscard]] bool IsOwnGrant(std::size_t place) const;

@@ -46,8 +46,14 @@ LockOutcome Rehearsal::Decide(const LockRequest& request) {
   const bool is_compared = std::ranges::all_of(request.names, [this](const std::string& name) {
     return locks_.at(name).is_compared || locks_.at(name).view.is_free;
   });
-  const Planner planner{request, outcome, caller_, grants_, is_compared ? DelRule::kAny : del_rule_,
-                        true};
+  const auto planner_with = [&](DelRule rule) {
+    return Planner{request, outcome, caller_, grants_, rule, true};
+  };
+  const DelRule rule = is_compared ? DelRule::kAny : del_rule_;
+  const std::vector<std::string> disputed = planner_with(rule).Disputed();
+  disputed_.insert(disputed_.end(), disputed.begin(), disputed.end());
+  const Planner planner =
+      planner_with(lets_disputes_pass_ && !disputed.empty() ? DelRule::kAny : rule);
   if (const std::optional<std::string> why = planner.WhyRefused()) return {Wrong(*why)};
   if (paxos::Status possible = planner.CheckLevel(); !possible.ok()) return {std::move(possible)};
   std::vector<LeaseAction> calls;

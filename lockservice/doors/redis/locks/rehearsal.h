@@ -39,6 +39,11 @@ class Rehearsal {
   std::optional<LockOutcome> Play(const LockRequest& request, std::size_t bytes_max);
   std::vector<ActTogether::Step> TakeSteps();
 
+  // The requests go on as if no lock were disputed, but disputed() still lists those that are.
+  void LetDisputesPass() { lets_disputes_pass_ = true; }
+  // As Planner::Disputed, for all requests so far.
+  [[nodiscard]] const std::vector<std::string>& disputed() const { return disputed_; }
+
  private:
   LockOutcome Look(const LockRequest& request);
   LockOutcome Decide(const LockRequest& request);
@@ -56,6 +61,8 @@ class Rehearsal {
   OwnGrants grants_;  // those of `own_` on its locks, and the new ones
   std::map<std::string, Lock> locks_;
   std::vector<ActTogether::Step> steps_;
+  bool lets_disputes_pass_ = false;
+  std::vector<std::string> disputed_;
 };
 
 }  // namespace lockservice::doors::redis

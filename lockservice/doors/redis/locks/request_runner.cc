@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lockservice/doors/leasing/new_ttl.h"
+#include "lockservice/doors/redis/locks/guard.h"
 
 namespace lockservice::doors::redis {
 
@@ -14,6 +15,7 @@ paxos::Status RequestRunner::Start(const Caller& caller, LockRequest&& request) 
   outcome_.views.clear();
   outcome_.views.resize(request_.names.size());
   has_read_ = false;
+  del_rule_ = options_.del_rule;
   has_tried_ = false;
   calls_.clear();
   taken_.clear();
@@ -86,22 +88,7 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
   outcome_.log_time = std::max(outcome_.log_time, result->log_time);
   outcome_.index = std::max(outcome_.index, result->index);
   if (--reads_left_ > 0) return;
-  // Whether this connection took an earlier grant of a key. Only a DEL forgets that.
-  bool is_late = false;
-  for (std::size_t each = 0; each < request_.names.size(); ++each) {
-    if (planner().IsOwnGrant(each) || grants_.Find(request_.names[each]) == nullptr) continue;
-    is_late = true;
-    if (request_.frees() && request_.evidence == Evidence::kConnection)
-      grants_.Remove(request_.names[each]);
-  }
-  if (const std::optional<std::string> why = planner().WhyRefused()) {
-    // Lock libraries swallow the error.
-    const std::string what = request_.evidence == Evidence::kEither ? "SET" : "DEL or EXPIRE";
-    options_.warn("a Redis client's " + what + " was refused: " + *why);
-    if (!is_late)
-      planner().PlanContests(calls_);  // otherwise the holder is another, and may be late too
-    return FinishAfterCalls(Wrong(*why));
-  }
+  if (const std::optional<std::string> why = Judge()) return FinishAfterCalls(Wrong(*why));
   if (paxos::Status possible = planner().CheckLevel(); !possible.ok())
     return Finish(std::move(possible));
   Plan();
@@ -110,8 +97,29 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
   calls_.empty() ? Finish() : CallNext();
 }
 
+// Says why the request is refused, and then plans the calls that record the refusal.
+std::optional<std::string> RequestRunner::Judge() {
+  const std::vector<std::string> disputed = planner().Disputed();
+  if (ReportDisputes(options_.context, *caller_, grants_, disputed)) {
+    for (const LeaseView& view : outcome_.views) AddContest(*caller_, view, calls_);
+  }
+  if (!disputed.empty() && !gateway_.disputes().refuses()) del_rule_ = DelRule::kAny;
+  // A late client deletes once, so this connection's next DEL is another client's.
+  for (std::size_t each = 0; each < request_.names.size(); ++each) {
+    if (request_.frees() && request_.evidence == Evidence::kConnection &&
+        !planner().IsOwnGrant(each))
+      grants_.Remove(request_.names[each]);
+  }
+  std::optional<std::string> why = planner().WhyRefused();
+  if (why && disputed.empty()) {  // lock libraries swallow the error
+    const std::string what = request_.evidence == Evidence::kEither ? "SET" : "DEL or EXPIRE";
+    options_.context.warn("a Redis client's " + what + " was refused: " + *why);
+  }
+  return why;
+}
+
 Planner RequestRunner::planner() const {
-  return {request_, outcome_, *caller_, grants_, options_.del_rule, has_read_};
+  return {request_, outcome_, *caller_, grants_, del_rule_, has_read_};
 }
 
 void RequestRunner::Plan() {

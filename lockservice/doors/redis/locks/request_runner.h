@@ -20,7 +20,7 @@
 #include <utility>
 #include <vector>
 
-#include "lockservice/doors/gateway.h"
+#include "lockservice/doors/door.h"
 #include "lockservice/doors/redis/locks/planner.h"
 
 namespace lockservice::doors::redis {
@@ -28,8 +28,8 @@ namespace lockservice::doors::redis {
 class RequestRunner {
  public:
   struct Options {
-    const DelRule& del_rule;                         // must outlive the runner
-    std::function<void(const std::string&)> warn{};  // as in DoorContext
+    const DelRule& del_rule;  // these two must outlive the runner
+    const DoorContext& context;
     // Never called from inside Start. It may call Start.
     std::function<void(const LockRequest&, const LockOutcome&)> on_outcome{};
   };
@@ -51,6 +51,7 @@ class RequestRunner {
   [[nodiscard]] paxos::Status Permit();
   void Read();
   void OnRead(std::size_t place, paxos::Result<ReadResult> result);
+  std::optional<std::string> Judge();
 
   [[nodiscard]] Planner planner() const;
   void Plan();
@@ -72,7 +73,8 @@ class RequestRunner {
   const Caller* caller_ = nullptr;  // null: there is no request
   LockRequest request_;
   LockOutcome outcome_;
-  bool has_tried_ = false;  // so the gateway counts a denial
+  DelRule del_rule_ = DelRule::kOwn;  // for this request
+  bool has_tried_ = false;            // so the gateway counts a denial
   bool has_read_ = false;
   std::vector<LeaseAction> calls_;      // that are still to be made
   std::optional<KeepHeld> shortening_;  // the latest call, if the gateway reads before it sends it

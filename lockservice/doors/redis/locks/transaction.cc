@@ -1,8 +1,10 @@
 #include "lockservice/doors/redis/locks/transaction.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "lockservice/doors/redis/locks/guard.h"
 #include "lockservice/doors/redis/scripts/holding.h"
 #include "lockservice/doors/redis/scripts/script_run.h"
 
@@ -31,6 +33,7 @@ struct Transaction::Run {
   std::vector<std::string> declared{};
 
   int attempts = 0;
+  bool has_reported = false;  // a dispute
   // ---- of the last attempt
   std::string answers{};
   std::vector<ActTogether::Step> steps{};
@@ -143,6 +146,7 @@ void Transaction::Attempt(const std::shared_ptr<Run>& run) {
 void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& read) {
   Rehearsal rehearsal(*client_.caller, client_.commons.options.del_rule, client_.grants,
                       read.log_time);
+  if (!client_.gateway().disputes().refuses()) rehearsal.LetDisputesPass();
   ActTogether together;
   std::size_t bytes = 0;
   const auto look_at = [&](const std::string& name) {
@@ -170,9 +174,42 @@ void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& re
 
   if (!std::ranges::all_of(run->declared, look_at)) return;
   paxos::Result<std::string> answers = Play(*run, rehearsal);
+  together.steps = rehearsal.TakeSteps();
+  std::vector<LeaseAction> contests = ReportOnce(*run, rehearsal.disputed());
+  if (contests.empty()) return Commit(run, std::move(answers), std::move(together));
+  client_.steps.ActAll(
+      std::move(contests),
+      [this, run, answers, together](const auto& /*replies*/) { Commit(run, answers, together); });
+}
+
+// A refused script frees none of its locks, and a refused command none of those that it names.
+std::vector<LeaseAction> Transaction::ReportOnce(Run& run,
+                                                 const std::vector<std::string>& disputed) {
+  if (disputed.empty() || std::exchange(run.has_reported, true)) return {};
+  const Caller& caller = client_.steps.caller();
+  const bool may_be_holder =
+      ReportDisputes(client_.commons.context, caller, client_.grants, disputed);
+  for (const std::string& name : disputed) client_.grants.Remove(name);
+  if (!may_be_holder) return {};
+  std::set<std::string> left(run.declared.begin(), run.declared.end());
+  for (const LockRequest& request : run.requests) {
+    if (request.verb != Verb::kLook &&
+        std::ranges::find_first_of(request.names, disputed) != request.names.end())
+      left.insert(request.names.begin(), request.names.end());
+  }
+  std::vector<LeaseAction> contests;
+  for (const std::string& name : left) {
+    const auto peeked = client_.gateway().Peek(caller, DescribeLease{name});
+    if (peeked.has_value()) AddContest(caller, std::get<LeaseView>(peeked->reply), contests);
+  }
+  return contests;
+}
+
+void Transaction::Commit(const std::shared_ptr<Run>& run, paxos::Result<std::string> answers,
+                         ActTogether together) {
   if (!client_.Has(answers)) return;
   run->answers = *std::move(answers);
-  run->steps = together.steps = rehearsal.TakeSteps();
+  run->steps = together.steps;
   if (run->steps.empty()) return client_.Out().Raw(run->answers);
   client_.steps.Act(std::move(together),
                     [this, run](const OperationReply& reply) { OnActed(run, reply); });

@@ -52,6 +52,10 @@ class Transaction {
   void Rehearse(const std::shared_ptr<Run>& run, const ReadResult& read);
   // Gives the answers.
   paxos::Result<std::string> Play(const Run& run, Rehearsal& rehearsal);
+  // Gives the calls that record a refusal.
+  std::vector<LeaseAction> ReportOnce(Run& run, const std::vector<std::string>& disputed);
+  void Commit(const std::shared_ptr<Run>& run, paxos::Result<std::string> answers,
+              ActTogether together);
   void OnActed(const std::shared_ptr<Run>& run, const OperationReply& reply);
   void Forget();
 

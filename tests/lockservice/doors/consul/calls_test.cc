@@ -460,6 +460,18 @@ TEST_F(ConsulDoorTest, ARefusedDeleteDoesNotMakeTheNextGrantDisputed) {
   EXPECT_TRUE(ViewOf("a").is_free);
 }
 
+TEST_F(ConsulDoorTest, TheOperatorCanLetADisputedKeyBeDeleted) {
+  gateway_.disputes().OnlyWarn();
+  const std::string session = Create(R"({"TTL":"60s"})");
+  for (const char* way : {"a", "a?recurse"}) {
+    for (const char* verb : {"a?acquire=", "a?release=", "a?acquire="}) Put(verb + session);
+    Delete(way);
+    Pass(seconds{1});
+    EXPECT_TRUE(ViewOf("a").is_free) << way;
+  }
+  EXPECT_EQ(gateway_.disputes().CountOf(Door::kConsul), 2U);
+}
+
 TEST_F(ConsulDoorTest, AnIndexMovesOnlyWithAChange) {
   Put("k/a", "v");
   Put("k/b", "v");

@@ -347,13 +347,45 @@ TEST_F(EtcdDoorTest, S34_ADisputedKeyGetsAnotherLeaseOnlyAfterAComparison) {
   ASSERT_TRUE(Succeeds(TakeTxn(Lease(10), "v")));
   const std::string token = TokenOf("a");
   const std::string next = Lease(100);
-  EXPECT_EQ(Put("a", "v", next).status, 501);
+  EXPECT_EQ(Put("a", "late", next).status, 501);
   EXPECT_EQ(Put("a", "v").status, 501);
   EXPECT_EQ(Post("kv/deleterange", R"({"key":"YQ==","range_end":"AA=="})").status, 501);
   EXPECT_TRUE(Succeeds(R"({"compare":[{"key":"YQ==","target":"MOD","mod_revision":)" + token +
                        R"(}],"success":[{"request_put":{"key":"YQ==","lease":)" + next + "}}]}"));
   Pass(seconds{20});
   EXPECT_EQ(TokenOf("a"), token);
+}
+
+TEST_F(EtcdDoorTest, APutWithTheHoldersValueMovesADisputedKey) {
+  Dispute();
+  const std::string first = Lease(100);
+  ASSERT_TRUE(Succeeds(TakeTxn(first, "v")));
+  const std::string token = TokenOf("a");
+  EXPECT_EQ(Put("a", "v", Lease(5)).status, 200);
+  Post("lease/revoke", IdOnly(first));
+  EXPECT_EQ(TokenOf("a"), token);
+  EXPECT_EQ(gateway_.disputes().CountOf(Door::kEtcd), 0U);
+}
+
+TEST_F(EtcdDoorTest, ARefusedDeleteOfARangeEndsWithItsLock) {
+  Dispute();
+  for (const int status : {501, 200}) {
+    ASSERT_TRUE(Succeeds(TakeTxn(Lease(1), "v")));
+    EXPECT_EQ(Post("kv/deleterange", R"({"key":"AA==","range_end":"AA=="})").status, status);
+    Pass(seconds{5});
+  }
+}
+
+TEST_F(EtcdDoorTest, TheOperatorCanLetADisputedKeyBeDeletedButNoBrokenOne) {
+  gateway_.disputes().OnlyWarn();
+  Dispute();
+  ASSERT_TRUE(Succeeds(TakeTxn(Lease(), "v")));
+  EXPECT_EQ(ValueOf(Post("kv/deleterange", "{" + KeyField("a") + "}"), "deleted"), "1");
+  EXPECT_EQ(gateway_.disputes().CountOf(Door::kEtcd), 1U);
+  Dispute();
+  ASSERT_TRUE(Succeeds(TakeTxn(Lease(), "v")));
+  gateway_.Native(Break{"a", "why"});
+  EXPECT_EQ(Post("kv/deleterange", R"({"key":"AA==","range_end":"AA=="})").status, 501);
 }
 
 TEST_F(EtcdDoorTest, S34_AKeyDoesNotStayWithoutItsLock) {

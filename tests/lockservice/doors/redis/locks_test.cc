@@ -146,6 +146,51 @@ TEST_F(RedisSuccessorTest, ALockThatExpiresAfterARefusedDelMakesNoOtherDisputed)
   EXPECT_EQ(worker.Ask("DEL k l"), ":2\r\n");
 }
 
+const std::vector<std::string> kWaysWithoutValue{
+    "DEL k",
+    "GETDEL k",
+    "PEXPIRE k 10",
+    "SET k stamp XX PX 10",
+    "MULTI\r\nDEL k\r\nEXEC",
+    R"lua(EVAL "return 0 + redis.call('del', KEYS[1])" 1 k)lua"};
+
+TEST_F(RedisSuccessorTest, EachKindOfRefusalIsReportedAndEndsWithItsLock) {
+  FakeClient pooled(commons_, table_);
+  for (const std::string& way : kWaysWithoutValue) {
+    bob_.Ask("SET k b NX PX 1000");
+    EXPECT_NE(pooled.Ask(way).find("may be late"), std::string::npos) << way;
+    table_.Advance(seconds{2});
+    bob_.Ask("SET k c NX PX 1000");
+    EXPECT_TRUE(ViewOf("k").lease->is_undisputed) << way;
+    table_.Advance(seconds{2});
+  }
+  EXPECT_EQ(gateway_.disputes().CountOf(Door::kRedis), kWaysWithoutValue.size());
+  EXPECT_NE(warnings_.front().find("the disputed lock k "), std::string::npos);
+}
+
+TEST_F(RedisSuccessorTest, TheOperatorCanTurnRefusalsIntoWarnings) {
+  gateway_.disputes().OnlyWarn();
+  for (const std::string& way : kWaysWithoutValue) {
+    bob_.Ask("SET k b NX EX 100");
+    FakeClient(commons_, table_).Ask(way);
+    table_.Advance(seconds{1});
+    EXPECT_EQ(bob_.Ask("SET k c NX PX 10"), kOk) << way;
+    table_.Advance(seconds{1});
+  }
+  EXPECT_EQ(gateway_.disputes().CountOf(Door::kRedis), kWaysWithoutValue.size());
+}
+
+TEST_F(RedisLocksTest, AGrantThatItsPoolHasFreedDoesNotMakeAConnectionLate) {
+  ann_.Ask("SET k a NX PX 1000");
+  bob_.Ask("DEL k\r\nSET k dies NX PX 1000");
+  table_.Advance(seconds{2});
+  bob_.Ask("SET k b NX PX 1000");
+  EXPECT_EQ(CodeOf(ann_.Ask("DEL k")), "-ERR");
+  table_.Advance(seconds{2});
+  ann_.Ask("SET k c NX PX 1000");
+  EXPECT_EQ(bob_.Ask("DEL k"), kOne);
+}
+
 TEST_F(RedisSuccessorTest, ALateClientIsRefusedAlsoIfTheOneBeforeItWasLate) {
   bob_.Ask("SET k b NX PX 1000");
   ann_.Ask("GET k");
