@@ -13,6 +13,19 @@ paxos::Status StoresData(const std::string& what) {
   return Wrong("the script " + what + ", but Quorate keeps only locks");
 }
 
+// Outside a script, TTL and PTTL give a lower bound. A script may add to the answer and set the
+// sum, and would lose the difference with each extension. None: the usual answer is exact.
+std::optional<std::int64_t> TtlAsInRedis(Wording wording, const LockOutcome& outcome) {
+  if (wording != Wording::kSecondsLeft && wording != Wording::kMillisecondsLeft)
+    return std::nullopt;
+  const std::optional<LeaseFacts>& lease = outcome.views.front().lease;
+  if (!lease || !lease->deadline) return std::nullopt;
+  const paxos::Duration left = std::max(*lease->deadline - outcome.log_time, paxos::Duration{});
+  const paxos::Duration unit = paxos::ClockDrift{}.Lengthen(
+      wording == Wording::kSecondsLeft ? 1000 * kMillisecond : kMillisecond);
+  return (left + unit / 2) / unit;
+}
+
 class ScriptRun {
  public:
   ScriptRun(Client& client, Rehearsal& rehearsal, const ScriptCall& call)
@@ -82,7 +95,8 @@ class ScriptRun {
       return Wrong(
           "the script would change a lock that is broken, shared, or held with another value");
     for (const std::string& name : request.names) NoteSeen(name, request.wording);
-    WriteOutcome(out, caller, request, *outcome);
+    const std::optional<std::int64_t> ttl = TtlAsInRedis(request.wording, *outcome);
+    ttl ? out.Integer(*ttl) : WriteOutcome(out, caller, request, *outcome);
     return paxos::Status::Ok();
   }
 

@@ -119,5 +119,18 @@ TEST_F(RedisLuaTest, DoesNotSayThatItHasRetakenALockThatAWaiterGets) {
   EXPECT_EQ(ann_.Ask("FENCE k mine"), kOne);
 }
 
+TEST_F(RedisLuaTest, TimeThatAScriptAddsToTheTtlCounts) {
+  for (const int ttl : {5, 60, 600}) {
+    ann_.Ask("DEL k\r\nSET k mine NX EX " + std::to_string(ttl));
+    for (int i = 0; i < 20; ++i) {
+      Advance(3ms);
+      Eval("redis.call('expire', KEYS[1], redis.call('ttl', KEYS[1]) + 1)");
+    }
+    EXPECT_EQ(Eval("return 0 + redis.call('pttl', KEYS[1])"),
+              ":" + std::to_string(ttl + 20) + "000\r\n");
+  }
+  EXPECT_EQ(ann_.Ask("TTL k"), ":613\r\n");
+}
+
 }  // namespace
 }  // namespace lockservice::doors::redis::lua_test
