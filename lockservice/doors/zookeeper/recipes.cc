@@ -77,15 +77,46 @@ std::string WithoutNumberedWords(std::string stem) {
   return stem;
 }
 
-// Readers pass over readers. Only a blanked id may stand between "read" and "lock-".
-std::string AsOfAWriter(std::string stem) {
+// A recipe may filter by the name of its lock, so what the lock's path has too is no id. These are
+// the path's words, and the numbers within them.
+std::string WithWordsOfLock(std::string blanked, std::string_view stem, std::string_view lock) {
+  const auto restore = [&](int (*is_in_word)(int)) {
+    const auto continues = [=](std::string_view text, std::size_t at) {
+      return at < text.size() && is_in_word(static_cast<unsigned char>(text[at])) != 0;
+    };
+    const auto is_digit = [stem](std::size_t at) {
+      return at < stem.size() && stem[at] >= '0' && stem[at] <= '9';
+    };
+    for (std::size_t begin = 0, end = 0; begin < lock.size(); begin = ++end) {
+      while (continues(lock, end)) ++end;
+      const std::string_view word = lock.substr(begin, end - begin);
+      if (word.empty()) continue;
+      for (std::size_t at = stem.find(word); at != std::string_view::npos;
+           at = stem.find(word, at + 1)) {
+        const bool is_short = word.size() < 3;  // it occurs in any long id
+        const bool is_part = is_short ? continues(stem, at - 1) || continues(stem, at + word.size())
+                                      : is_digit(at - 1) || is_digit(at + word.size());
+        if (!is_part) blanked.replace(at, word.size(), word);
+      }
+    }
+  };
+  restore(std::isalnum);
+  restore(std::isdigit);
+  return blanked;
+}
+
+// Readers pass over readers. Only an id may stand between "read" and "lock-", and `blanked` shows
+// where the ids are. The "read" in a lock's name, such as "mark-read", means no reader.
+std::string AsOfAWriter(std::string stem, std::string_view blanked, std::string_view lock) {
+  const std::string_view name = lock.substr(lock.rfind('/') + 1);
   for (const auto& [read, write] : {std::pair{"read", "write"}, std::pair{"READ", "WRITE"}}) {
-    const std::size_t at = stem.rfind(read);
+    const std::size_t at = blanked.rfind(read);
     if (at == std::string::npos ||
-        (at > 0 && std::isalpha(static_cast<unsigned char>(stem[at - 1])) != 0))
+        (at > 0 && std::isalpha(static_cast<unsigned char>(stem[at - 1])) != 0) ||
+        (name != read && stem.starts_with(name) && at + 4 <= name.size()))
       continue;
-    const std::size_t rest = stem.find_first_not_of("0abcdefABCDEF-_", at + 4);
-    if (rest != std::string::npos && stem.substr(rest) == "lock-")
+    const std::size_t rest = blanked.find_first_not_of("0abcdefABCDEF-_", at + 4);
+    if (rest != std::string::npos && blanked.substr(rest) == "lock-")
       return stem.replace(at, 4, write);
   }
   return stem;
@@ -118,11 +149,16 @@ std::optional<KeyClaim> ClaimOfContender(std::string_view beginning, LeaseId ses
     if (!stem.ends_with(recipe.ending) || EndsInAnotherWord(stem)) continue;
     std::string own(stem.substr(0, stem.size() - recipe.ending.size()));
     own += recipe.of_writers;
-    std::string placeholder =
-        AsOfAWriter(WithoutNumberedWords(WithoutSessionId(StemOfPlaceholder(own), session)));
+    const std::string lock = LockOf(beginning);
+    const std::string blanked =
+        WithoutNumberedWords(WithoutSessionId(StemOfPlaceholder(own), session));
+    // A longer path is refused later, and comparing its words could take long.
+    std::string placeholder = beginning.size() > kNameBytesMax
+                                  ? blanked
+                                  : AsOfAWriter(WithWordsOfLock(blanked, own, lock), blanked, lock);
     if (lockservice::detail::IsNamedByALibrary(stem) && stem != recipe.ending)
       placeholder = "held-at-another-door-" + std::string(recipe.of_writers);
-    return KeyClaim{LockOf(beginning), std::string(ParentOf(beginning)) + '/' + placeholder};
+    return KeyClaim{lock, std::string(ParentOf(beginning)) + '/' + placeholder};
   }
   return std::nullopt;
 }

@@ -32,5 +32,16 @@ TEST(ZooKeeperRecipesTest, AWordThatOnlyEndsInLockIsNoContender) {
     EXPECT_EQ(PlaceholderOf(stem), "none") << stem;
 }
 
+TEST(ZooKeeperRecipesTest, APlaceholderKeepsWhatThePathOfItsLockHasToo) {
+  for (const char* path :
+       {"/orders/order-4711/order-4711-lock-", "/4711/pay/order4711lock-", "/order4711/4711-lock-",
+        "/order-47/order-47-lock-", "/3fa85f64-5717-abcd/3fa85f64-5717-abcd-lock-",
+        "/mark-read/mark-read-lock-"})
+    EXPECT_EQ(ClaimOfContender(path, LeaseId{47})->placeholder, path);
+  EXPECT_EQ(ClaimOfContender("/4711/4711-pid-47110-lock-")->placeholder,
+            "/4711/4711-pid-00000-lock-");
+  EXPECT_EQ(ClaimOfContender("/4711/read-4711-lock-")->placeholder, "/4711/write-4711-lock-");
+}
+
 }  // namespace
 }  // namespace lockservice::doors::zookeeper::recipes_test
