@@ -23,6 +23,13 @@ const KeyRecord* Contender::OwnKey() const {
   return call_.feed().store.Find(KeySpace::kFlat, key_);
 }
 
+// The contender of a lock such as "NAME/4711" looks only at the keys below that longer name. So it
+// never believes that it holds NAME, and matters only if it came first, as in etcd.
+bool Contender::IsOfYoungerLock(const KeyRecord& key) const {
+  return asked_ && key.first_version > *asked_ && key.tie && key.tie->lock != key.name &&
+         below_.Contains(key.tie->lock);
+}
+
 // A lease that has its place by a Mutex keeps that place, and waits for all keys before it.
 const KeyRecord* Contender::FindRival() const {
   const KeyRecord* own = OwnKey();
@@ -30,6 +37,7 @@ const KeyRecord* Contender::FindRival() const {
   const KeyRecord* rival = nullptr;
   call_.feed().store.ForFlatFrom(below_.first, [&](const KeyRecord& key) {
     if (!below_.Contains(key.name)) return false;
+    if (IsOfYoungerLock(key)) return true;
     const bool is_in_queue = !is_of_mutex && key.tie && key.tie->lock == request_.name;
     if (&key != own && !is_in_queue && (own == nullptr || key.first_version <= own->first_version))
       rival = &key;
@@ -39,6 +47,7 @@ const KeyRecord* Contender::FindRival() const {
 }
 
 void Contender::LookForRivals() {
+  if (!asked_) asked_ = call_.feed().applied;
   if (const KeyRecord* rival = FindRival()) {
     ticket_ = call_.follower().When(call_.gateway(), {rival->name}, [this](const auto& woken) {
       if (!woken.has_value()) return call_.Fail(woken.error());

@@ -31,6 +31,7 @@ class Contender {
 
  private:
   [[nodiscard]] const KeyRecord* OwnKey() const;
+  [[nodiscard]] bool IsOfYoungerLock(const KeyRecord& key) const;
   [[nodiscard]] const KeyRecord* FindRival() const;
   void LookForRivals();
   void WatchLease();
@@ -46,6 +47,7 @@ class Contender {
   const std::string key_ = OwnerKey{request_.name, request_.lease}.Text();
   const KeySpan below_ = KeySpan::OfPrefix(request_.name + '/');
   leasing::KeyFollower::Ticket ticket_;
+  std::optional<Version> asked_;  // when it first looked for rivals, after catching up
   bool watches_lease_ = false;
 };
 

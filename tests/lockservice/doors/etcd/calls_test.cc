@@ -388,6 +388,16 @@ TEST_F(EtcdDoorTest, TheOperatorCanLetADisputedKeyBeDeletedButNoBrokenOne) {
   EXPECT_EQ(Post("kv/deleterange", R"({"key":"AA==","range_end":"AA=="})").status, 501);
 }
 
+TEST_F(EtcdDoorTest, ALockWaitsForOlderLocksBelowItsNameButNotForYoungerOnes) {
+  const std::string older = Lease();
+  Wait(older, "a/1");
+  const auto& waiter = Wait(Lease());
+  EXPECT_EQ(Wait(Lease(), "a/2").response.value().status, 200);
+  EXPECT_FALSE(waiter.response);
+  Post("lease/revoke", IdOnly(older));
+  EXPECT_EQ(waiter.response.value().status, 200);
+}
+
 TEST_F(EtcdDoorTest, S34_AKeyDoesNotStayWithoutItsLock) {
   EXPECT_EQ(Put(LockKey(Lease()), "no lease").status, 501);
   EXPECT_FALSE(ViewOf("a").is_free);
