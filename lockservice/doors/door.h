@@ -35,6 +35,9 @@ class OpenDoor {
   // For the moment when the server is cut off: ends the connections that the door has, so that
   // their clients go to another server. Later ones it ends by itself (Gateway::is_cut_off).
   virtual void SendClientsAway() = 0;
+  // For a planned stop: closes the port, and begins no further request. Requests that have begun go
+  // on, and are answered. The door has no address afterwards.
+  virtual void BeginStop() = 0;
 };
 
 struct RedisOptions {

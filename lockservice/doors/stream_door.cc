@@ -28,6 +28,10 @@ class StreamDoor final : public OpenDoor {
   void SendClientsAway() override {
     for (const auto& [id, client] : clients_) client.connection->SendAway();
   }
+  void BeginStop() override {
+    port_.reset();
+    for (const auto& [id, client] : clients_) client.connection->BeginStop();
+  }
 
  private:
   struct Accepted {

@@ -16,6 +16,8 @@ class DoorConnection : public paxos::net::StreamHandler {
   [[nodiscard]] virtual bool HasRights() const = 0;
   // As OpenDoor::SendClientsAway.
   virtual void SendAway() = 0;
+  // As OpenDoor::BeginStop.
+  virtual void BeginStop() = 0;
 };
 
 // Counts the bytes that one connection keeps in memory, in Budgets::stream_bytes. A connection with

@@ -86,6 +86,28 @@ paxos::Status Doors::Open(DoorPlan plan) {
                        doors::OpenZooKeeperDoor, zookeeper_);
 }
 
+void Doors::Stop(std::function<void()> then) {
+  constexpr std::chrono::seconds kLastAnswersMax{5};
+  if (std::exchange(when_stopped_, std::move(then))) return;
+  for (doors::OpenDoor* door : {redis_.get(), http_.get(), zookeeper_.get()}) {
+    if (door != nullptr) door->BeginStop();
+  }
+  gateway_.BeginStop();
+  StopWhenIdle(platform_.Now() + kLastAnswersMax);
+}
+
+void Doors::StopWhenIdle(paxos::Instant deadline) {
+  stop_alarm_->Set(platform_.Now() + std::chrono::milliseconds{5}, [this, deadline] {
+    if (!gateway_.IsIdle()) {
+      if (platform_.Now() < deadline) return StopWhenIdle(deadline);
+      spdlog::warn("stopping although the cluster has not answered all requests of the doors");
+      gateway_.GiveUpCalls();
+    }
+    if (http_) http_->SendClientsAway();  // this moves the last frames of HTTP/2 to their streams
+    when_stopped_();
+  });
+}
+
 std::string Doors::Addresses() const {
   return (redis_ ? " redis=" + ShortText(redis_->address()) : "") +
          (http_ ? " http=" + ShortText(http_->address()) : "") +

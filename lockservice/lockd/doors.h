@@ -1,6 +1,7 @@
 // The doors of a lockd, with the gateway behind them.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -36,10 +37,9 @@ class Doors {
 
   // kIo: a port cannot be had.
   paxos::Status Open(DoorPlan plan);
-  // Before the server stops. A GOAWAY tells the clients of HTTP/2 which calls they may repeat.
-  void SayGoodbye() {
-    if (http_) http_->SendClientsAway();
-  }
+  // Closes the ports, and answers the requests that have begun, for up to 5 s. Clients send an
+  // unanswered request again, and it would take effect twice. `then` must flush the streams.
+  void Stop(std::function<void()> then);
   // For the ready line: " redis=127.0.0.1:6379 http=127.0.0.1:7280"
   [[nodiscard]] std::string Addresses() const;
 
@@ -48,6 +48,7 @@ class Doors {
   [[nodiscard]] std::string RedisAddress(const std::string& own_host) const;
 
  private:
+  void StopWhenIdle(paxos::Instant deadline);
   void Warn(const std::string& line);
 
   const Protection& protection_;
@@ -60,6 +61,8 @@ class Doors {
   std::unique_ptr<doors::OpenDoor> redis_;
   std::unique_ptr<doors::OpenDoor> http_;
   std::unique_ptr<doors::OpenDoor> zookeeper_;
+  std::function<void()> when_stopped_;
+  const std::unique_ptr<doors::Alarm> stop_alarm_ = platform_.MakeAlarm();
 };
 
 }  // namespace lockservice

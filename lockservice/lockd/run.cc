@@ -182,9 +182,11 @@ class Lockd final {
   }
 
   void Stop() {
-    if (doors_) doors_->SayGoodbye();
-    runtime_.Flush();
-    runtime_.Stop();
+    const auto stop = [this] {
+      runtime_.Flush();
+      runtime_.Stop();
+    };
+    doors_ ? doors_->Stop(stop) : stop();
   }
 
   void Leave() {

@@ -80,6 +80,11 @@ paxos::Status GrantedInVain() {
       "the lock was granted, but the cluster answered too slowly for its TTL; it ends by itself"};
 }
 
+paxos::Status WaitIsOver() {
+  return {paxos::ErrorCode::kUnavailable,
+          "this server stops, so wait at another one; nothing was done"};
+}
+
 // [C3]
 paxos::Status CheckNoFork(const Server& server) {
   if (!server.node().replica().IsCutOffByFork()) return paxos::Status::Ok();
@@ -142,6 +147,7 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
 
   if (call != nullptr) asked.taking = TakingOf(*call);
   if (asked.taking && asked.taking->waits) asked.kind = Kind::kWait;
+  if (asked.kind == Kind::kWait && is_stopping_) return Refuse(WaitIsOver());
   if (std::holds_alternative<Transact>(operation) ||
       (call != nullptr && std::holds_alternative<EditKeys>(call->action)))
     asked.kind = Kind::kRead;
@@ -326,6 +332,33 @@ Lane* ClusterGateway::LaneForAWait(Asked& asked) {
   return nullptr;
 }
 
+void ClusterGateway::BeginStop() {
+  is_stopping_ = true;
+  wants_turn_ = true;
+  for (const auto& [id, asked] : asked_) {
+    if (asked.kind == Kind::kWait && asked.lane != nullptr && !asked.taking->granted)
+      asked.lane->client().Cancel(platform_.Now(), asked.call);
+  }
+}
+
+bool ClusterGateway::IsIdle() const {
+  const auto is_awaited = [](const auto& each) {
+    return each.second.kind != Kind::kWatch && (each.second.on_reply || each.second.on_read);
+  };
+  return std::ranges::none_of(asked_, is_awaited) &&
+         std::min(short_work_.next_wakeup(), long_work_.next_wakeup()) == paxos::kNever &&
+         awaiting_.UpTo(std::max(heard_, server_.applied())).empty();
+}
+
+void ClusterGateway::GiveUpCalls() {
+  std::vector<std::uint64_t> sent;
+  for (const auto& [id, asked] : asked_) {
+    if (asked.on_reply && !asked.keeping) sent.push_back(id);
+  }
+  for (const std::uint64_t id : sent)
+    GiveUp(id, {paxos::ErrorCode::kTimeout, "this server stops; the outcome is unknown"});
+}
+
 // [M1]
 void ClusterGateway::FollowMembers() {
   const paxos::Replica& replica = server_.node().replica();
@@ -419,6 +452,7 @@ void ClusterGateway::OnResult(std::uint64_t id, const CallResult& result) {
   Asked& asked = found->second;
   if (asked.keeping) return OnDeadline(id, asked, result);
   if (const auto* read = std::get_if<ReadResult>(&result)) {
+    if (asked.kind != Kind::kWatch) heard_ = std::max(heard_, read->index);
     auto finish = [this, id, own = *read]() mutable { FinishRead(id, std::move(own)); };
     is_calling_back_ = true;
     if (std::holds_alternative<LeaseView>(read->reply))
@@ -428,6 +462,7 @@ void ClusterGateway::OnResult(std::uint64_t id, const CallResult& result) {
     is_calling_back_ = false;
     return;
   }
+  if (const auto* edited = std::get_if<Edited>(&result)) heard_ = std::max(heard_, edited->version);
   CountIfFull(asked, result);
   const auto* error = std::get_if<CallError>(&result);
   const std::string trouble = error != nullptr ? asked.lane->trouble() : std::string();
@@ -435,6 +470,8 @@ void ClusterGateway::OnResult(std::uint64_t id, const CallResult& result) {
   const bool has_waited = asked.taking->waits && !asked.taking->granted && asked.lane->is_open();
   if (error != nullptr && error->why == CallFailure::kTimedOut && has_waited)
     return Finish(id, OperationReply(BusyAt(asked.taking->name)));
+  if (error != nullptr && error->why == CallFailure::kCancelled && has_waited && is_stopping_)
+    return Finish(id, WaitIsOver());
   OnTake(id, asked, ReplyOf(result, trouble));
 }
 

@@ -73,6 +73,13 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   // `function` is called each time that the server gets cut off, before pending requests fail.
   void WhenCutOff(std::function<void()> function) { when_cut_off_ = std::move(function); }
 
+  // For a planned stop. Waits for locks are withdrawn: each gets its grant, or kUnavailable.
+  void BeginStop();
+  // No request is under way, except those that wait for a change.
+  [[nodiscard]] bool IsIdle() const;
+  // Tells the clients of all pending calls that the outcome is unknown.
+  void GiveUpCalls();
+
   [[nodiscard]] const DoorCounts& counts(Door door) const {
     return counts_.at(static_cast<std::size_t>(door));
   }
@@ -165,6 +172,8 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   bool wants_turn_ = false;  // a lane was given something, perhaps after its turn
   std::optional<paxos::NodeId> leader_{};
   bool is_cut_off_ = false;
+  bool is_stopping_ = false;
+  paxos::CommandIndex heard_{};  // the latest that a request may have to catch up with
   std::function<void()> when_cut_off_{};
   std::uint64_t leader_changes_ = 0;
   std::optional<std::uint64_t> members_version_{};  // that the lanes know

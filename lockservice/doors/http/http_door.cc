@@ -36,6 +36,10 @@ class HttpDoor final : public OpenDoor, private http::AlarmClock {
 
   [[nodiscard]] const paxos::net::Address& address() const override { return port_->address(); }
   void SendClientsAway() override { server_.SendClientsAway(); }
+  void BeginStop() override {
+    port_.reset();
+    server_.SendClientsAway();
+  }
 
  private:
   [[nodiscard]] paxos::Instant Now() const override { return platform_.Now(); }

@@ -95,7 +95,8 @@ void Connection::OnBytes(std::string_view bytes) {
 // What it leaves is served after the next reply or renewal, by OnDrained, or in the next turn.
 void Connection::ServeWaiting() {
   const auto can_serve = [this] {
-    return !is_busy_ && !has_steps() && held_.empty() && stream_.queued_bytes() <= kUnsentBytesMax;
+    return !is_busy_ && !is_stopping_ && !has_steps() && held_.empty() &&
+           stream_.queued_bytes() <= kUnsentBytesMax;
   };
   for (const paxos::Instant begun = Now(); stream_.is_open() && can_serve();) {
     const std::optional<std::string_view> frame = TakeFrame();

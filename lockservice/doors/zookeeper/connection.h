@@ -66,6 +66,7 @@ class Connection final : public DoorConnection,
   void OnClosed(const paxos::Status& why) override;
   [[nodiscard]] bool HasRights() const override;
   void SendAway() override { Close("this server is cut off"); }
+  void BeginStop() override { is_stopping_ = true; }
 
  private:
   // ---- from bytes to requests
@@ -122,6 +123,7 @@ class Connection final : public DoorConnection,
   std::string waiting_;
   std::size_t served_ = 0;  // of `waiting_`
   bool is_paused_ = false;
+  bool is_stopping_ = false;
   std::string held_;  // frames that leave once the session is vouched for
   StreamBytes bytes_{gateway_.budgets().stream_bytes, stream_};
 

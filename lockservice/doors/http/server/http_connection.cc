@@ -37,6 +37,7 @@ void HttpConnection::OnClosed(const paxos::Status& /*why*/) { server_.Remove(*th
 
 void HttpConnection::SendAway() {
   if (grpc_) return grpc_->SendAway();
+  is_sent_away_ = true;
   if (exchange_) return exchange_->MakeLast();
   if (!reader_ && !is_closing_) Close();
 }
@@ -107,7 +108,7 @@ bool HttpConnection::BeginExchange(std::string_view& input) {
   exchange_.emplace(server_.context(), server_.schedule(), account_, *this, reader_->TakeRequest(),
                     reader_->framing());
   reader_.reset();
-  if (server_.context().gateway.is_cut_off()) exchange_->MakeLast();
+  if (is_sent_away_ || server_.context().gateway.is_cut_off()) exchange_->MakeLast();
   server_.Dispatch(*exchange_, *stream_, false);
   return true;
 }

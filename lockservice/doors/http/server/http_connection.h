@@ -57,6 +57,7 @@ class HttpConnection final : public paxos::net::StreamHandler, public OpenExchan
   bool has_sent_ = false;          // since the last look
   bool may_be_grpc_ = true;
   bool is_paused_ = false;
+  bool is_sent_away_ = false;
   bool is_closing_ = false;
   Schedule::Ticket deadline_;
   Schedule::Ticket next_look_;

@@ -38,6 +38,7 @@ void ClientConnection::OnAnswered() {
   client_.place.Leave();
   LeaseId& newest = client_.commons.newest_lease;
   newest = std::max(newest, client_.grants.newest());
+  if (is_stopping_) client_.Close("this server stops");
   client_.CloseIfCutOff();
   if (client_.has_ended()) {
     const paxos::Instant now = client_.commons.context.platform.Now();
@@ -160,6 +161,12 @@ void ClientConnection::SetAlarm(paxos::Duration after, std::function<void()> fun
 // next holder's lock, so it gets the gateway's error first.
 void ClientConnection::SendAway() {
   if (commands_.is_safe_to_repeat()) client_.CloseIfCutOff();
+}
+
+// A command that gets no answer has not begun, so its client may send it again.
+void ClientConnection::BeginStop() {
+  is_stopping_ = true;
+  if (!commands_.is_busy()) client_.Close("this server stops");
 }
 
 }  // namespace lockservice::doors::redis

@@ -44,6 +44,7 @@ class ClientConnection final : public DoorConnection {
 
   [[nodiscard]] bool HasRights() const override;
   void SendAway() override;
+  void BeginStop() override;
 
  private:
   void OnAnswered();
@@ -70,6 +71,7 @@ class ClientConnection final : public DoorConnection {
   bool is_resting_ = false;
   bool has_spoken_ = false;
   bool is_paused_ = false;
+  bool is_stopping_ = false;
   bool is_lingering_ = false;
 };
 
