@@ -4,12 +4,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 #include <cstdlib>
 #include <lua.hpp>
 #include <vector>
 
 #include "lockservice/doors/redis/scripts/lua_prelude.h"
+#include "lockservice/doors/redis/scripts/pattern_work.h"
 
 static_assert(LUA_VERSION_NUM == 501);
 
@@ -62,9 +64,10 @@ class Interpreter {
     lua_pushcfunction(lua_, [](lua_State* lua) { return Of(lua).Command(); });
     lua_pushcfunction(lua_, [](lua_State* lua) { return Of(lua).StopAtBound(); });
     lua_pushcfunction(lua_, [](lua_State* lua) { return Of(lua).Digest(); });
+    lua_pushcfunction(lua_, [](lua_State* lua) { return Of(lua).ChargeSearch(); });
     PushWords(call_.keys);
     PushWords(call_.argv);
-    lua_call(lua_, 5, 1);
+    lua_call(lua_, 6, 1);
     lua_setfenv(lua_, -2);
     deadline_ = host_->now() + kLuaTimeMax;
     lua_sethook(lua_, Hook, LUA_MASKCOUNT | LUA_MASKCALL, kInstructionsOfAHook);
@@ -118,6 +121,44 @@ class Interpreter {
 
   int StopAtBound() {
     Stop(Wrong("in the script, " + std::string(TextAt(1))));
+    RaiseIfStopped();
+    return 0;
+  }
+
+  // It gets the four arguments of a search, and then the function's name.
+  [[nodiscard]] PatternSearch SearchAsked() const {
+    const std::string_view name = TextAt(5);
+    PatternSearch search{
+        .subject = TextAt(1), .pattern = TextAt(2), .may_anchor = name != "gmatch"};
+    if (name == "gmatch" || name == "gsub") {
+      const bool is_limited = name == "gsub" && !lua_isnil(lua_, 4);
+      search.matches_max =
+          is_limited
+              ? static_cast<std::size_t>(std::max(static_cast<int>(lua_tointeger(lua_, 4)), 0))
+              : SIZE_MAX;
+      return search;
+    }
+    const lua_Integer start = lua_tointeger(lua_, 3);
+    const lua_Integer size = std::ssize(search.subject);
+    search.from = static_cast<std::size_t>(
+        std::clamp<lua_Integer>(start < 0 ? size + start : start - 1, 0, size));
+    const std::string_view until_zero = search.pattern.substr(0, search.pattern.find('\0'));
+    search.is_plain =
+        name == "find" && (lua_toboolean(lua_, 4) != 0 ||
+                           until_zero.find_first_of("^$*+?.([%-") == std::string_view::npos);
+    return search;
+  }
+
+  int ChargeSearch() {
+    const PatternSearch search = SearchAsked();
+    if (!search.is_plain && search.pattern.size() > kPatternBytesMax)
+      Stop(Wrong(fmt::format("in the script, a pattern has at most {} bytes", kPatternBytesMax)));
+    RaiseIfStopped();
+    const std::size_t steps_max = kLuaPatternStepsMax;
+    const PatternWork work = WorkOf(search, steps_max - pattern_steps_);
+    // gsub goes through its replacement at each match.
+    pattern_steps_ += search.pattern.size() + work.steps + work.matches * TextAt(3).size();
+    if (pattern_steps_ > steps_max) Stop(Wrong("the script's patterns take too many steps"));
     RaiseIfStopped();
     return 0;
   }
@@ -251,6 +292,7 @@ class Interpreter {
   bool is_compiled_ = false;
   paxos::Instant deadline_{};
   std::size_t instructions_ = 0;
+  std::size_t pattern_steps_ = 0;
   std::size_t allocated_ = 0;
   paxos::Status stopped_;
   std::string reply_;  // of the latest command

@@ -17,6 +17,7 @@ namespace lockservice::doors::redis {
 
 inline constexpr std::size_t kLuaTextBytesMax = std::size_t{16} << 10;
 inline constexpr std::size_t kLuaInstructionsMax = 200'000;
+inline constexpr std::size_t kLuaPatternStepsMax = 10'000'000;  // of all its searches
 inline constexpr std::size_t kLuaMemoryBytesMax = std::size_t{4} << 20;
 inline constexpr std::size_t kLuaBlockBytesMax = std::size_t{256}
                                                  << 10;  // a string, a table or the answer

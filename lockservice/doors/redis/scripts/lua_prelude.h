@@ -7,31 +7,14 @@
 namespace lockservice::doors::redis {
 
 inline constexpr std::string_view kLuaPrelude = R"lua(
-local command, stop, sha1hex, keys, argv = ...
+local command, stop, sha1hex, charge_search, keys, argv = ...
 -- A script can change the tables `string` and `math`, so no guard looks into them.
-local abs, byte, gmatch = math.abs, string.byte, string.gmatch
-local gsub, rep, sort, real_unpack = string.gsub, string.rep, table.sort, unpack
+local abs, rep, sort, real_unpack = math.abs, string.rep, table.sort, unpack
 
--- Backtracking tries at most every way to share the subject among the repetitions.
 for _, name in ipairs{'find', 'match', 'gmatch', 'gsub'} do
   local search = string[name]
   string[name] = function(subject, pattern, third, fourth)
-    local size, text = #(subject .. ''), pattern .. ''
-    local work, loops = #text + 1, 1
-    if not (name == 'find' and fourth) then
-      if #text > 200 then stop('a pattern has at most 200 bytes') end
-      local _, scans = gsub(text, '%%[b1-9]', '')
-      local bare = scans > 0 and text or gsub(text, '%%.', '.')
-      local _, repeats = gsub(bare, '[-*+?]', '')
-      -- A letter, as before each hyphen of a UUID, repeats at most as often as it occurs.
-      for letter in gmatch(scans > 0 and '' or gsub(bare, '%[.*', ''), '(%w)[-*+?]') do
-        repeats, work = repeats - 1, work * (1 + select(2, gsub(subject, letter, '')))
-      end
-      loops = scans + repeats + ((byte(text) == 94 and name ~= 'gmatch') and 0 or 1)
-      if name == 'gsub' and type(third) == 'string' then work = work + #third end
-    end
-    for i = 1, loops do work = work * (size + i) / i end
-    if work > 3e7 then stop('a pattern could take too long on this string') end
+    charge_search(subject .. '', pattern .. '', third, fourth, name)
     return search(subject, pattern, third, fourth)
   end
 end

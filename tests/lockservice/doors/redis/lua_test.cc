@@ -1,6 +1,9 @@
 // Scripts that the door does not know.
 #include "lockservice/doors/redis/scripts/lua.h"
 
+#include <random>
+
+#include "lockservice/doors/redis/scripts/pattern_work.h"
 #include "tests/lockservice/doors/redis/door_fixture.h"
 
 namespace lockservice::doors::redis::lua_test {
@@ -130,6 +133,33 @@ TEST_F(RedisLuaTest, TimeThatAScriptAddsToTheTtlCounts) {
               ":" + std::to_string(ttl + 20) + "000\r\n");
   }
   EXPECT_EQ(ann_.Ask("TTL k"), ":613\r\n");
+}
+
+TEST_F(RedisLuaTest, TakesALongValueApartWithAnOrdinaryPattern) {
+  EXPECT_EQ(Eval("return #(('x'):rep(9000) .. '|web|17|'):match('^([^|]+)|([^|]+)|(%d+)|(.*)$')"),
+            ":9000\r\n");
+  EXPECT_EQ(Eval("return (('a, '):rep(999) .. 'owner : me;'):match('owner%s*:%s*([^;]*)')"),
+            "$2\r\nme\r\n");
+}
+
+TEST(RedisPatternTest, TheCountingMatcherFindsWhatLuaFinds) {
+  const std::vector<std::string> parts{
+      "a", "b", "1", ".", "*",  "+",  "-",  "?",  "(",    ")",     "(.)",  "(a*)",  "[",
+      "]", "^", "$", "%", "%d", "%A", "%z", "%1", "%bab", "%f[a]", "[^b]", "[1-a]", "[a-]"};
+  std::minstd_rand random(1);
+  for (int round = 0; round < 3000; ++round) {
+    std::string subject;
+    std::string pattern;
+    while (random() % 12 != 0) subject += "aab1-]"[random() % 7];
+    for (auto left = 1 + random() % 5; left > 0; --left) pattern += parts[random() % parts.size()];
+    const std::vector<std::string_view> argv{subject, pattern};
+    const auto count = RunLua("return select(2, ARGV[1]:gsub(ARGV[2], ''))", {{}, argv}, Resp::k2,
+                              {.now = [] { return paxos::Instant{}; }});
+    if (!count.has_value()) continue;
+    const PatternWork work =
+        WorkOf({.subject = subject, .pattern = pattern, .matches_max = SIZE_MAX}, SIZE_MAX);
+    ASSERT_EQ(*count, ":" + std::to_string(work.matches) + "\r\n") << pattern << " in " << subject;
+  }
 }
 
 }  // namespace
