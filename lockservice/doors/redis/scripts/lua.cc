@@ -100,9 +100,12 @@ class Interpreter {
     self.instructions_ += event->event == LUA_HOOKCOUNT ? kInstructionsOfAHook : 1;
     if (self.instructions_ > kLuaInstructionsMax)
       self.Stop(Wrong("the script runs too many instructions"));
-    if (self.host_->now() > self.deadline_)
-      self.Stop({paxos::ErrorCode::kOverloaded, "the script took too long"});
+    self.StopIfLate();
     self.RaiseIfStopped();
+  }
+
+  void StopIfLate() {
+    if (host_->now() > deadline_) Stop({paxos::ErrorCode::kOverloaded, "the script took too long"});
   }
 
   void Stop(paxos::Status why) {
@@ -259,9 +262,48 @@ class Interpreter {
     out_.Integer(std::abs(number) < 0x1p63 ? static_cast<std::int64_t>(number) : INT64_MIN);
   }
 
+  // Leaves the field on the stack if it has that type.
+  bool PushField(int table, const char* name, int type) {
+    lua_getfield(lua_, table, name);
+    if (lua_type(lua_, -1) == type) return true;
+    lua_pop(lua_, 1);
+    return false;
+  }
+
+  // A table such as {double = 1.5} stands for a type of RESP3. False: it is no such table.
+  bool WriteTyped(int table, int depth) {
+    if (PushField(table, "double", LUA_TNUMBER)) {
+      out_.NumberAsText(',', fmt::format("{:.17g}", lua_tonumber(lua_, -1)));
+    } else if (PushField(table, "big_number", LUA_TSTRING)) {
+      out_.NumberAsText('(', std::string(TextAt(-1)));
+    } else if (PushField(table, "verbatim_string", LUA_TTABLE) &&
+               PushField(-1, "format", LUA_TSTRING) && PushField(-2, "string", LUA_TSTRING)) {
+      out_.Text(TextAt(-1), TextAt(-2));
+    } else {
+      return WriteMapOrSet(table, depth);
+    }
+    return true;
+  }
+
+  bool WriteMapOrSet(int table, int depth) {
+    const bool is_map = PushField(table, "map", LUA_TTABLE);
+    if (!is_map && !PushField(table, "set", LUA_TTABLE)) return false;
+    std::size_t count = 0;
+    for (lua_pushnil(lua_); lua_next(lua_, -2) != 0; lua_pop(lua_, 1)) ++count;
+    StopIfLate();  // a table whose entries were removed is long to go through, and short to write
+    is_map ? out_.Map(count) : out_.Set(count);
+    for (lua_pushnil(lua_); lua_next(lua_, -2) != 0; lua_pop(lua_, 1)) {
+      lua_pushvalue(lua_, -2);
+      WriteAnswer(depth + 1);
+      lua_pop(lua_, 1);
+      if (is_map) WriteAnswer(depth + 1);
+    }
+    return true;
+  }
+
   // A list ends at its first nil.
   void WriteTable(int depth) {
-    luaL_checkstack(lua_, 3, "the answer");
+    luaL_checkstack(lua_, 6, "the answer");
     for (const char type : {'-', '+'}) {
       lua_getfield(lua_, -1, type == '-' ? "err" : "ok");
       const bool is_line = lua_type(lua_, -1) == LUA_TSTRING;
@@ -273,6 +315,10 @@ class Interpreter {
       lua_pop(lua_, 1);
       if (is_line) return;
     }
+    const int table = lua_gettop(lua_);
+    const bool is_typed = WriteTyped(table, depth);
+    lua_settop(lua_, table);
+    if (is_typed) return;
     int count = 0;
     for (lua_rawgeti(lua_, -1, 1); !lua_isnil(lua_, -1); lua_rawgeti(lua_, -1, ++count + 1))
       lua_pop(lua_, 1);

@@ -37,15 +37,24 @@ class RespWriter {
     out_.append(bytes).append("\r\n");
   }
   // Lines that redis-cli shows as they are.
-  void Text(std::string_view lines) {
+  void Text(std::string_view lines, std::string_view format = "txt") {
     if (version_ == Resp::k2) return Bulk(lines);
     Head('=', lines.size() + 4);
-    out_.append("txt:").append(lines).append("\r\n");
+    out_.append((std::string(format) + "   ").substr(0, 3))
+        .append(":")
+        .append(lines)
+        .append("\r\n");
+  }
+  // `type` is that of version 3: ',' for a double, and '(' for a big number.
+  void NumberAsText(char type, std::string text) {
+    for (char& c : text) c = c == '\r' || c == '\n' ? ' ' : c;
+    version_ == Resp::k2 ? Bulk(text) : Raw(type + text + "\r\n");
   }
 
   // Their elements follow: those of a map as key, value, key, value.
   void Array(std::size_t size) { Head('*', size); }
   void Map(std::size_t size) { version_ == Resp::k2 ? Array(2 * size) : Head('%', size); }
+  void Set(std::size_t size) { Head(version_ == Resp::k2 ? '*' : '~', size); }
   // An array that answers no command.
   void PushHead(std::size_t size) { Head(version_ == Resp::k2 ? '*' : '>', size); }
   void Push(std::initializer_list<std::string_view> words) {

@@ -162,5 +162,12 @@ TEST(RedisPatternTest, TheCountingMatcherFindsWhatLuaFinds) {
   }
 }
 
+TEST_F(RedisLuaTest, ConvertsTheTypesOfResp3) {
+  const std::string script = "return {{double = 2.5}, {map = {7}}, {set = {[3] = true}}}";
+  EXPECT_EQ(Eval(script), "*3\r\n$3\r\n2.5\r\n*2\r\n:1\r\n:7\r\n*1\r\n:3\r\n");
+  ann_.Ask("HELLO 3");
+  EXPECT_EQ(Eval(script), "*3\r\n,2.5\r\n%1\r\n:1\r\n:7\r\n~1\r\n:3\r\n");
+}
+
 }  // namespace
 }  // namespace lockservice::doors::redis::lua_test

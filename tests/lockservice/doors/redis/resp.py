@@ -32,7 +32,7 @@ class Client:
     def read(self) -> object:
         line = self.input.readline().decode()
         kind, rest = line[:1], line[1:-2]
-        if kind in ("+", "-"):
+        if kind in ("+", "-", ",", "("):
             return kind + rest
         if kind == "_" or (kind in "$*" and rest == "-1"):
             return None
@@ -42,6 +42,8 @@ class Client:
             return self.input.read(int(rest) + 2)[:-2].decode()
         if kind == "*":
             return [self.read() for _ in range(int(rest))]
+        if kind == "~":
+            return {self.read() for _ in range(int(rest))}
         if kind == "%":
             return dict((self.read(), self.read()) for _ in range(int(rest)))
         raise ConnectionError(f"not an answer: {line!r}")
