@@ -199,7 +199,7 @@ void Commands::Eval(Words words) {
 }
 
 void Commands::EvalSha(Words words) {
-  const Script* script = client_.commons.scripts.Find(words[1]);
+  const Script* script = client_.commons.scripts.Use(words[1]);
   if (script == nullptr) client_.Out().Error("NOSCRIPT No matching script. Please use EVAL.");
   Run(script, words[1], words.subspan(2));
 }
@@ -245,14 +245,17 @@ void Commands::ScriptCommand(Words words) {
   Scripts& scripts = client_.commons.scripts;
   if (IsWord(words[1], "load") && words.size() == 3) {
     const std::string sha1 = Sha1Of(words[2]);
-    if (Load(sha1, words[2]) != nullptr) client_.Out().Bulk(sha1);
+    if (Load(sha1, words[2]) == nullptr) return;
+    scripts.Use(sha1);
+    client_.Out().Bulk(sha1);
   } else if (IsWord(words[1], "exists") && words.size() > 2) {
     RespWriter out = client_.Out();
     out.Array(words.size() - 2);
     for (const std::string_view sha1 : words.subspan(2))
       out.Integer(scripts.Find(sha1) != nullptr ? 1 : 0);
   } else if (IsWord(words[1], "flush") && words.size() <= 3) {
-    if (!client_.HasRights()) return client_.Refuse({paxos::ErrorCode::kNotPermitted, ""});
+    if (!client_.caller || client_.gateway().RightsOf(*client_.caller).take.empty())
+      return client_.Refuse({paxos::ErrorCode::kNotPermitted, "SCRIPT FLUSH needs the right take"});
     scripts.Flush();
     client_.Out().Ok();
   } else {

@@ -165,44 +165,59 @@ Scripts::Scripts() {
 }
 
 const Script* Scripts::Find(std::string_view sha1) const {
-  for (const Table* table : {&released_, &learned_}) {
-    if (const auto found = table->find(sha1); found != table->end()) return &found->second;
-  }
-  if (texts_.contains(sha1)) return &kUnknownScript;
+  if (const auto found = released_.find(sha1); found != released_.end()) return &found->second;
+  if (const auto found = learned_.find(sha1); found != learned_.end()) return &found->second.script;
   const bool has_capitals = sha1.find_first_of("ABCDEF") != std::string_view::npos;
   return has_capitals ? Find(LowerCase(sha1)) : nullptr;
 }
 
+const Script* Scripts::Use(std::string_view sha1) {
+  if (const auto found = released_.find(sha1); found != released_.end()) return &found->second;
+  auto found = learned_.find(sha1);
+  if (found == learned_.end()) found = learned_.find(LowerCase(sha1));
+  if (found == learned_.end()) return Find(sha1);
+  Learned& learned = found->second;
+  learned.last_use = ++uses_;
+  if (!std::exchange(learned.is_in_use, true)) MakeRoomFor(learned);
+  return &learned.script;
+}
+
 // A client whose script was forgotten is told NOSCRIPT, and loads it again.
 const Script* Scripts::Load(const std::string& sha1, std::string_view text) {
-  if (const Script* known = Find(sha1)) return known;
+  if (const Script* known = Use(sha1)) return known;
   const std::optional<std::string> normal = Normalize(text);
   const auto found = normal ? by_digest_.find(Sha1Of(*normal)) : by_digest_.end();
   if (found == by_digest_.end()) return nullptr;
-  if (learned_.size() == kLearnedMax) learned_.clear();
-  learned_.emplace(sha1, found->second);
-  return &found->second;
+  return Learn(sha1, {found->second});
 }
 
 const Script* Scripts::AddLua(const std::string& sha1, std::string_view text) {
-  if (texts_.size() == kLearnedMax) {
-    texts_.erase(texts_by_age_.front());
-    texts_by_age_.pop_front();
+  return Learn(sha1, {kUnknownScript, std::make_shared<const std::string>(text)});
+}
+
+const Script* Scripts::Learn(const std::string& sha1, Learned learned) {
+  learned.last_use = ++uses_;
+  const Learned& kept = learned_[sha1] = std::move(learned);
+  MakeRoomFor(kept);
+  return &kept.script;
+}
+
+void Scripts::MakeRoomFor(const Learned& newest) {
+  std::size_t count = 0;
+  auto oldest = learned_.end();
+  for (auto at = learned_.begin(); at != learned_.end(); ++at) {
+    const Learned& each = at->second;
+    if (each.is_in_use != newest.is_in_use || each.script.is_lua != newest.script.is_lua) continue;
+    if (count++ == 0 || each.last_use < oldest->second.last_use) oldest = at;
   }
-  texts_.emplace(sha1, std::make_shared<const std::string>(text));
-  texts_by_age_.push_back(sha1);
-  return &kUnknownScript;
+  if (count > kLearnedMax) learned_.erase(oldest);
 }
 
 std::shared_ptr<const std::string> Scripts::TextOf(std::string_view sha1) const {
-  return texts_.at(LowerCase(sha1));
+  return learned_.at(LowerCase(sha1)).text;
 }
 
-void Scripts::Flush() {
-  learned_.clear();
-  texts_.clear();
-  texts_by_age_.clear();
-}
+void Scripts::Flush() { learned_.clear(); }
 
 std::string Scripts::WarningAbout(const std::string& sha1, std::string_view text) {
   constexpr std::size_t kQuotedScriptsMax = 32;

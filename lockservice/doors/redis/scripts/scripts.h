@@ -4,7 +4,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -84,7 +83,10 @@ std::span<const ReleasedScript> RedissonScripts();
 
 constexpr Script Runs(Procedure procedure) { return {.procedure = procedure}; }
 
-// One for all connections of a door.
+// One for all connections of a door. A script is *in use* if it was loaded by SCRIPT LOAD, or was
+// called again. Scripts in use and the others have room for kLearnedMax each, and so have Lua
+// scripts and known ones. So a program that puts its values into the text of its scripts evicts
+// only those.
 class Scripts {
  public:
   static constexpr std::size_t kLearnedMax = 1024;
@@ -93,9 +95,11 @@ class Scripts {
 
   // Null: unknown. Released scripts are known from the start, and others once they were loaded.
   [[nodiscard]] const Script* Find(std::string_view sha1) const;
+  // As Find, and the script is in use from here on.
+  const Script* Use(std::string_view sha1);
   // `sha1` is that of `text`. Null: unknown.
   const Script* Load(const std::string& sha1, std::string_view text);
-  // Keeps an unknown script, in place of the oldest ones if there is no room.
+  // Keeps an unknown script, in place of the least recently used one if there is no room.
   const Script* AddLua(const std::string& sha1, std::string_view text);
   // The text of a script that is_lua.
   [[nodiscard]] std::shared_ptr<const std::string> TextOf(std::string_view sha1) const;
@@ -110,11 +114,21 @@ class Scripts {
   };
   using Table = std::unordered_map<std::string, Script, Hash, std::equal_to<>>;
 
+  struct Learned {
+    Script script{};
+    std::shared_ptr<const std::string> text{};  // if it is_lua
+    bool is_in_use = false;
+    std::uint64_t last_use = 0;
+  };
+
+  const Script* Learn(const std::string& sha1, Learned learned);
+  // Evicts a script of the same kind, if there are too many.
+  void MakeRoomFor(const Learned& newest);
+
   Table by_digest_;
   Table released_;
-  Table learned_;
-  std::map<std::string, std::shared_ptr<const std::string>, std::less<>> texts_;
-  std::deque<std::string> texts_by_age_;
+  std::map<std::string, Learned, std::less<>> learned_;
+  std::uint64_t uses_ = 0;
   std::map<std::string, std::string> warnings_;
 };
 

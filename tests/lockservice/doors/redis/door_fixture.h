@@ -38,7 +38,11 @@ class FollowerGateway final : public Gateway {
     const bool may = !caller.user.empty() && (caller.user != "reader" || right == Right::kRead);
     return may || !has_rules ? paxos::Status::Ok() : Forbidden();
   }
-  Rights RightsOf(const Caller& caller) override { return table_.RightsOf(caller); }
+  Rights RightsOf(const Caller& caller) override {
+    Rights rights = table_.RightsOf(caller);
+    if (has_rules && caller.user == "reader") rights.take.clear();
+    return rights;
+  }
   Pending Call(const Caller& caller, Operation operation, std::optional<paxos::Duration> wait_max,
                OnReply on_reply) override {
     last_call = operation;

@@ -169,5 +169,16 @@ TEST_F(RedisLuaTest, ConvertsTheTypesOfResp3) {
   EXPECT_EQ(Eval(script), "*3\r\n,2.5\r\n%1\r\n:1\r\n:7\r\n~1\r\n:3\r\n");
 }
 
+TEST_F(RedisLuaTest, NeitherOtherScriptsNorAReaderEvictAScriptInUse) {
+  ann_.AskWords({"SCRIPT", "LOAD", "return 2 - 1"});
+  for (std::size_t i = 0; i <= Scripts::kLearnedMax; ++i)
+    commons_.scripts.AddLua(std::to_string(i), "");
+  EXPECT_EQ(commons_.scripts.Find("0"), nullptr);
+  gateway_.has_rules = true;
+  bob_.Ask("AUTH of-reader");
+  EXPECT_EQ(CodeOf(bob_.Ask("SCRIPT FLUSH")), "-NOPERM");
+  EXPECT_EQ(bob_.Ask("EVALSHA " + Sha1Of("return 2 - 1") + " 0"), kOne);
+}
+
 }  // namespace
 }  // namespace lockservice::doors::redis::lua_test
