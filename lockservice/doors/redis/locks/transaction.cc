@@ -31,6 +31,8 @@ struct Transaction::Run {
   std::shared_ptr<const std::string> script{};
   ScriptCall call{};
   std::vector<std::string> declared{};
+  // A script first runs as short work, so that a renewal does not wait for all slow scripts.
+  Work work = Work::kShort;
 
   int attempts = 0;
   bool has_reported = false;  // a dispute
@@ -134,13 +136,16 @@ void Transaction::Attempt(const std::shared_ptr<Run>& run) {
     return client_.Refuse(
         {paxos::ErrorCode::kOverloaded, "its keys change too fast; nothing was done"});
   if (run->script) {
-    return client_.steps.CatchUp(GetTotals{}, [this, run](const ReadResult& read) {
-      client_.steps.Yield(Work::kLong, [this, run, read] { Rehearse(run, read); });
-    });
+    return client_.steps.CatchUp(GetTotals{},
+                                 [this, run](const ReadResult& read) { RehearseSoon(run, read); });
   }
   const std::string& name =
       run->requests.empty() ? run->watched.begin()->first : run->requests.front().names.front();
   client_.steps.CatchUpWith(name, [this, run](const ReadResult& read) { Rehearse(run, read); });
+}
+
+void Transaction::RehearseSoon(const std::shared_ptr<Run>& run, const ReadResult& read) {
+  client_.steps.Yield(run->work, [this, run, read] { Rehearse(run, read); });
 }
 
 void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& read) {
@@ -174,6 +179,10 @@ void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& re
 
   if (!std::ranges::all_of(run->declared, look_at)) return;
   paxos::Result<std::string> answers = Play(*run, rehearsal);
+  const bool is_slow = run->script && !answers.has_value() &&
+                       answers.error().code() == paxos::ErrorCode::kOverloaded;
+  if (is_slow && std::exchange(run->work, Work::kLong) == Work::kShort)
+    return RehearseSoon(run, read);
   together.steps = rehearsal.TakeSteps();
   std::vector<LeaseAction> contests = ReportOnce(*run, rehearsal.disputed());
   if (contests.empty()) return Commit(run, std::move(answers), std::move(together));
@@ -216,7 +225,7 @@ void Transaction::Commit(const std::shared_ptr<Run>& run, paxos::Result<std::str
 }
 
 paxos::Result<std::string> Transaction::Play(const Run& run, Rehearsal& rehearsal) {
-  if (run.script) return PlayScript(client_, rehearsal, *run.script, run.call);
+  if (run.script) return PlayScript(client_, rehearsal, *run.script, run.call, run.work);
   const Caller& caller = client_.steps.caller();
   std::string answers;
   RespWriter out(answers, client_.version);

@@ -49,6 +49,7 @@ class Transaction {
   struct Run;
 
   void Attempt(const std::shared_ptr<Run>& run);
+  void RehearseSoon(const std::shared_ptr<Run>& run, const ReadResult& read);
   void Rehearse(const std::shared_ptr<Run>& run, const ReadResult& read);
   // Gives the answers.
   paxos::Result<std::string> Play(const Run& run, Rehearsal& rehearsal);

@@ -69,7 +69,7 @@ class Interpreter {
     PushWords(call_.argv);
     lua_call(lua_, 6, 1);
     lua_setfenv(lua_, -2);
-    deadline_ = host_->now() + kLuaTimeMax;
+    deadline_ = host_->now() + kLuaTimeMax / (host_->is_brief ? 5 : 1);
     lua_sethook(lua_, Hook, LUA_MASKCOUNT | LUA_MASKCALL, kInstructionsOfAHook);
     if (lua_pcall(lua_, 0, 1, 0) != 0) {
       if (lua_istable(lua_, -1)) lua_getfield(lua_, -1, "err");
@@ -98,10 +98,18 @@ class Interpreter {
   static void Hook(lua_State* lua, lua_Debug* event) {
     Interpreter& self = Of(lua);
     self.instructions_ += event->event == LUA_HOOKCOUNT ? kInstructionsOfAHook : 1;
-    if (self.instructions_ > kLuaInstructionsMax)
-      self.Stop(Wrong("the script runs too many instructions"));
+    if (self.instructions_ > self.ShareOf(kLuaInstructionsMax))
+      self.StopForWork("the script runs too many instructions");
     self.StopIfLate();
     self.RaiseIfStopped();
+  }
+
+  [[nodiscard]] std::size_t ShareOf(std::size_t work) const {
+    return host_->is_brief ? work / 40 : work;
+  }
+
+  void StopForWork(const char* why) {
+    Stop(host_->is_brief ? paxos::Status(paxos::ErrorCode::kOverloaded, why) : Wrong(why));
   }
 
   void StopIfLate() {
@@ -157,11 +165,11 @@ class Interpreter {
     if (!search.is_plain && search.pattern.size() > kPatternBytesMax)
       Stop(Wrong(fmt::format("in the script, a pattern has at most {} bytes", kPatternBytesMax)));
     RaiseIfStopped();
-    const std::size_t steps_max = kLuaPatternStepsMax;
+    const std::size_t steps_max = ShareOf(kLuaPatternStepsMax);
     const PatternWork work = WorkOf(search, steps_max - pattern_steps_);
     // gsub goes through its replacement at each match.
     pattern_steps_ += search.pattern.size() + work.steps + work.matches * TextAt(3).size();
-    if (pattern_steps_ > steps_max) Stop(Wrong("the script's patterns take too many steps"));
+    if (pattern_steps_ > steps_max) StopForWork("the script's patterns take too many steps");
     RaiseIfStopped();
     return 0;
   }

@@ -137,14 +137,16 @@ class ScriptRun {
 }  // namespace
 
 paxos::Result<std::string> PlayScript(Client& client, Rehearsal& rehearsal, std::string_view text,
-                                      const ScriptCall& call) {
+                                      const ScriptCall& call, Work work) {
   ScriptRun run(client, rehearsal, call);
   const DoorContext& context = client.commons.context;
-  paxos::Result<std::string> answer = RunLua(text, call, client.version,
-                                             {[&run](Words words) { return run.Answer(words); },
-                                              [&context] { return context.platform.Now(); }});
+  paxos::Result<std::string> answer =
+      RunLua(text, call, client.version,
+             {[&run](Words words) { return run.Answer(words); },
+              [&context] { return context.platform.Now(); }, work == Work::kShort});
   const paxos::Status ended = answer.has_value() ? run.CheckEnd() : answer.error();
-  if (ended.ok()) return answer;
+  if (ended.ok() || (work == Work::kShort && ended.code() == paxos::ErrorCode::kOverloaded))
+    return answer;
   // Lock libraries swallow the error.
   context.warn(client.commons.scripts.WarningAbout(Sha1Of(text), text));
   return paxos::Status(ended.code(), ended.message() + "; nothing was done");

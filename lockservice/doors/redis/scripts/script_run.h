@@ -12,8 +12,8 @@
 namespace lockservice::doors::redis {
 
 // The script's answer, which is true once the rehearsal's steps are carried out. After an error
-// they must be dropped.
+// they must be dropped. As short work, a script that needs more gets kOverloaded.
 paxos::Result<std::string> PlayScript(Client& client, Rehearsal& rehearsal, std::string_view text,
-                                      const ScriptCall& call);
+                                      const ScriptCall& call, Work work);
 
 }  // namespace lockservice::doors::redis

@@ -73,6 +73,7 @@ class FollowerGateway final : public Gateway {
     return table_.WhenApplied(index, std::move(on_applied));
   }
   Pending Yield(const Caller& caller, Work work, std::function<void()> then) override {
+    if (work == Work::kLong) ++long_tasks;
     return table_.Yield(caller, work, std::move(then));
   }
   [[nodiscard]] paxos::Status CheckReady() const override { return table_.CheckReady(); }
@@ -81,6 +82,7 @@ class FollowerGateway final : public Gateway {
   [[nodiscard]] bool is_cut_off() const override { return table_.is_cut_off(); }
 
   bool has_rules = false;
+  int long_tasks = 0;
   std::optional<LeaseView> stale{};  // what every Peek at a lease shows
   Operation last_call{};
   std::function<void()> before_call{};  // once

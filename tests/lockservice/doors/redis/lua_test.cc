@@ -180,5 +180,13 @@ TEST_F(RedisLuaTest, NeitherOtherScriptsNorAReaderEvictAScriptInUse) {
   EXPECT_EQ(bob_.Ask("EVALSHA " + Sha1Of("return 2 - 1") + " 0"), kOne);
 }
 
+TEST_F(RedisLuaTest, OnlyASlowScriptWaitsAmongTheLongWork) {
+  EXPECT_EQ(Eval(kTake + "return redis.call('del', KEYS[1])"), kOne);
+  EXPECT_EQ(gateway_.long_tasks, 0);
+  EXPECT_EQ(Eval("local ok = " + kTake + "for i = 1, 5e4 do end return ok"), kOk);
+  EXPECT_EQ(gateway_.long_tasks, 1);
+  EXPECT_TRUE(warnings_.empty());
+}
+
 }  // namespace
 }  // namespace lockservice::doors::redis::lua_test
