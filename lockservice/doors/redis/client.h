@@ -67,6 +67,7 @@ class Client {
   const std::int64_t id;
   Steps steps;
   HolderOrder::Place place{commons.order};
+  HolderOrder::Place turn{commons.writers};
 
   std::optional<Caller> caller;     // none: it is not admitted
   std::string certificate_refusal;  // empty: it showed none, or a good one

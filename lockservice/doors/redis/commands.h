@@ -36,7 +36,8 @@ class Commands {
   // As in OwnGrants.
   void OnHangUp(LeaseId newest);
   [[nodiscard]] bool is_busy() const {
-    return runner_.is_busy() || client_.steps.has_steps() || client_.place.waits();
+    return runner_.is_busy() || client_.steps.has_steps() || client_.place.waits() ||
+           client_.turn.waits();
   }
   // False: the command under way may do harm if it is carried out twice, as a DEL may.
   [[nodiscard]] bool is_safe_to_repeat() const {

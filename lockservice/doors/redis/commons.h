@@ -27,6 +27,8 @@ struct Commons {
   Topology topology{context};
   Cursors cursors{};
   HolderOrder order{};
+  HolderOrder writers{};           // the transactions that write a lock, whoever its holder is
+  paxos::Duration attempt_time{};  // that the latest transaction took to read and commit
   std::map<std::int64_t, const Client*> clients{};  // by id
   LeaseId newest_lease{};     // that a client was granted; a follower may not have applied it yet
   std::size_t lingering = 0;  // connections that are closed, and still carry out commands

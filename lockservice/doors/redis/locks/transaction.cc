@@ -11,12 +11,22 @@
 namespace lockservice::doors::redis {
 namespace {
 
-constexpr int kAttemptsMax = 16;
+// A transaction is given up once it has had both so many attempts and so much time.
+constexpr int kAttemptsMin = 16;
+constexpr std::chrono::seconds kAttemptsTime{5};
 constexpr std::size_t kAnswersBytesMax = std::size_t{4} << 20;
 
 // Who waits is nothing that a Redis client can see.
 LockStanding AsWatched(const std::string& name, const LeaseView& view) {
   return StandingOf(name, view, 0);
+}
+
+std::vector<std::string> NamesWrittenBy(const ActTogether::Step& step) {
+  if (const auto* free = std::get_if<FreeHeld>(&step)) return free->names;
+  if (const auto* retime = std::get_if<RetimeHeld>(&step)) return retime->names;
+  std::vector<std::string> names;
+  for (const Claim& claim : std::get<OpenLease>(step).take->claims) names.push_back(claim.name);
+  return names;
 }
 
 paxos::Status TooLarge() { return Wrong("the values of these keys are too large for one answer"); }
@@ -36,7 +46,12 @@ struct Transaction::Run {
 
   int attempts = 0;
   bool has_reported = false;  // a dispute
+  paxos::Instant first_begun{};
+  bool is_in_line = false;
   // ---- of the last attempt
+  paxos::Instant begun{};
+  ReadResult read{};
+  bool has_waited = false;  // for its turn, so `read` is too old to commit on
   std::string answers{};
   std::vector<ActTogether::Step> steps{};
 };
@@ -132,7 +147,9 @@ void Transaction::RunScript(std::shared_ptr<const std::string> text, const Scrip
 }
 
 void Transaction::Attempt(const std::shared_ptr<Run>& run) {
-  if (++run->attempts > kAttemptsMax)
+  run->begun = Now();
+  if (++run->attempts == 1) run->first_begun = run->begun;
+  if (run->attempts > kAttemptsMin && run->begun - run->first_begun > kAttemptsTime)
     return client_.Refuse(
         {paxos::ErrorCode::kOverloaded, "its keys change too fast; nothing was done"});
   if (run->script) {
@@ -149,6 +166,7 @@ void Transaction::RehearseSoon(const std::shared_ptr<Run>& run, const ReadResult
 }
 
 void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& read) {
+  run->read = read;
   Rehearsal rehearsal(*client_.caller, client_.commons.options.del_rule, client_.grants,
                       read.log_time);
   if (!client_.gateway().disputes().refuses()) rehearsal.LetDisputesPass();
@@ -220,8 +238,35 @@ void Transaction::Commit(const std::shared_ptr<Run>& run, paxos::Result<std::str
   run->answers = *std::move(answers);
   run->steps = together.steps;
   if (run->steps.empty()) return client_.Out().Raw(run->answers);
+  if (!TakeTurn(run)) return;
   client_.steps.Act(std::move(together),
                     [this, run](const OperationReply& reply) { OnActed(run, reply); });
+}
+
+// After the wait, most who tried for a free lock find it taken, and are answered without a new
+// read. The others sometimes leave a gap, or the server nearest to the leader would win every race.
+bool Transaction::TakeTurn(const std::shared_ptr<Run>& run) {
+  constexpr paxos::Duration kGapMax = std::chrono::milliseconds{250};
+  if (std::exchange(run->has_waited, false)) {
+    run->attempts = 0;
+    const paxos::Duration gap = std::min(2 * client_.commons.attempt_time, kGapMax);
+    const bool leaves_gap =
+        gap > paxos::Duration{} && client_.commons.context.platform.Draw() % 4 == 0;
+    leaves_gap ? client_.steps.Pause(gap, [this, run] { Attempt(run); }) : Attempt(run);
+    return false;
+  }
+  if (std::exchange(run->is_in_line, true)) return true;
+  for (const ActTogether::Step& step : run->steps) {
+    for (const std::string& name : NamesWrittenBy(step))
+      client_.turn.Enter(HolderOrder::HolderOf(name, ""), HolderOrder::Kind::kOther);
+  }
+  if (!client_.turn.waits()) return true;
+  run->has_waited = true;
+  client_.turn.WhenFirst([this, run, since = Now()] {
+    run->read.log_time += Now() - since;
+    RehearseSoon(run, run->read);
+  });
+  return false;
 }
 
 paxos::Result<std::string> Transaction::Play(const Run& run, Rehearsal& rehearsal) {
@@ -244,6 +289,7 @@ paxos::Result<std::string> Transaction::Play(const Run& run, Rehearsal& rehearsa
 }
 
 void Transaction::OnActed(const std::shared_ptr<Run>& run, const OperationReply& reply) {
+  client_.commons.attempt_time = Now() - run->begun;
   if (std::holds_alternative<Denied>(reply)) return Attempt(run);
   const auto* leased = std::get_if<Leased>(&reply);
   if (leased == nullptr || leased->count == 0)

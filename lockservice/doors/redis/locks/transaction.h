@@ -6,6 +6,9 @@
 //                '----------------------------------------------------------------'
 //
 // So a transaction is one command of the log, or none if it changes nothing.
+//
+// Of several transactions that write one lock at the same time, all but one would have to begin
+// again. So those of one server take turns. A transaction that only reads waits for nobody.
 #pragma once
 
 #include <cstddef>
@@ -57,6 +60,9 @@ class Transaction {
   std::vector<LeaseAction> ReportOnce(Run& run, const std::vector<std::string>& disputed);
   void Commit(const std::shared_ptr<Run>& run, paxos::Result<std::string> answers,
               ActTogether together);
+  // False: it waits for other writers, and is then rehearsed again.
+  bool TakeTurn(const std::shared_ptr<Run>& run);
+  [[nodiscard]] paxos::Instant Now() const { return client_.commons.context.platform.Now(); }
   void OnActed(const std::shared_ptr<Run>& run, const OperationReply& reply);
   void Forget();
 

@@ -36,6 +36,7 @@ bool ClientConnection::HasRights() const { return client_.HasRights(); }
 void ClientConnection::OnAnswered() {
   if (commands_.is_busy()) return;  // it has only waited for its place
   client_.place.Leave();
+  client_.turn.Leave();
   LeaseId& newest = client_.commons.newest_lease;
   newest = std::max(newest, client_.grants.newest());
   if (is_stopping_) client_.Close("this server stops");

@@ -1,6 +1,7 @@
 // Scripts that the door does not know.
 #include "lockservice/doors/redis/scripts/lua.h"
 
+#include <list>
 #include <random>
 
 #include "lockservice/doors/redis/scripts/pattern_work.h"
@@ -186,6 +187,21 @@ TEST_F(RedisLuaTest, OnlyASlowScriptWaitsAmongTheLongWork) {
   EXPECT_EQ(Eval("local ok = " + kTake + "for i = 1, 5e4 do end return ok"), kOk);
   EXPECT_EQ(gateway_.long_tasks, 1);
   EXPECT_TRUE(warnings_.empty());
+}
+
+TEST_F(RedisLuaTest, WritersOfOneKeyTakeTurnsAndReadersDoNotWait) {
+  Eval(kTake);
+  const std::string add =
+      R"lua(EVAL "return redis.call('expire', 'k', redis.call('ttl', 'k') + 1)" 1 k)lua";
+  HolderOrder::Place slow_writer(commons_.writers);
+  slow_writer.Enter(HolderOrder::HolderOf("k", ""), HolderOrder::Kind::kOther);
+  std::list<FakeClient> writers;
+  while (writers.size() < 32) EXPECT_EQ(writers.emplace_back(commons_, table_).Ask(add), "");
+  EXPECT_EQ(Eval("return 0 + redis.call('ttl', 'k')"), kOne);
+  slow_writer.Leave();
+  for (FakeClient& writer : writers) EXPECT_EQ(writer.Receive(), kOne);
+  EXPECT_EQ(Eval("return 0 + redis.call('ttl', 'k')"), ":33\r\n");
+  EXPECT_EQ(table_.counted.calls, 33U);
 }
 
 }  // namespace
