@@ -25,19 +25,28 @@ const KeyRecord* Contender::OwnKey() const {
 
 // The contender of a lock such as "NAME/4711" looks only at the keys below that longer name. So it
 // never believes that it holds NAME, and matters only if it came first, as in etcd.
-bool Contender::IsOfYoungerLock(const KeyRecord& key) const {
-  return asked_ && key.first_version > *asked_ && key.tie && key.tie->lock != key.name &&
-         below_.Contains(key.tie->lock);
+//
+// A Campaign passes no key, since the oldest key names the leader. Once the own key holds the lock,
+// all calls of its lease must agree, or one would delete the key with which another was answered.
+std::optional<Version> Contender::DeeperLocksCountUpTo() const {
+  const KeyRecord* own = OwnKey();
+  if (own == nullptr || !leasing::HoldsAlone(*own))
+    return note_ == kLockNote ? asked_ : std::nullopt;
+  const std::optional<Holder> holder =
+      call_.Glance(request_.name).value_or(leasing::Sight{}).holder;
+  return holder && holder->note == kLockNote ? std::optional(Version{}) : std::nullopt;
 }
 
 // A lease that has its place by a Mutex keeps that place, and waits for all keys before it.
 const KeyRecord* Contender::FindRival() const {
   const KeyRecord* own = OwnKey();
   const bool is_of_mutex = own != nullptr && own->tie && IsOfRecipe(own->tie->mode);
+  const std::optional<Version> newest = DeeperLocksCountUpTo();
   const KeyRecord* rival = nullptr;
   call_.feed().store.ForFlatFrom(below_.first, [&](const KeyRecord& key) {
     if (!below_.Contains(key.name)) return false;
-    if (IsOfYoungerLock(key)) return true;
+    const bool is_deeper = key.tie && key.tie->lock != key.name && below_.Contains(key.tie->lock);
+    if (is_deeper && newest && key.first_version > *newest) return true;
     const bool is_in_queue = !is_of_mutex && key.tie && key.tie->lock == request_.name;
     if (&key != own && !is_in_queue && (own == nullptr || key.first_version <= own->first_version))
       rival = &key;

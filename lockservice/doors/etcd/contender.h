@@ -31,7 +31,8 @@ class Contender {
 
  private:
   [[nodiscard]] const KeyRecord* OwnKey() const;
-  [[nodiscard]] bool IsOfYoungerLock(const KeyRecord& key) const;
+  // None: all keys of locks below the name are rivals.
+  [[nodiscard]] std::optional<Version> DeeperLocksCountUpTo() const;
   [[nodiscard]] const KeyRecord* FindRival() const;
   void LookForRivals();
   void WatchLease();

@@ -398,6 +398,21 @@ TEST_F(EtcdDoorTest, ALockWaitsForOlderLocksBelowItsNameButNotForYoungerOnes) {
   EXPECT_EQ(waiter.response.value().status, 200);
 }
 
+TEST_F(EtcdDoorTest, TwoCallsOfOneLeaseAgreeOnAYoungerLockBelowTheirName) {
+  const std::string holder = LockKey(Lease());
+  const std::string older = Lease();
+  const std::string shared = Lease();
+  Wait(older, "a/1");
+  const auto& first = Wait(shared);
+  Post("lease/revoke", IdOnly(older));
+  const auto& second = Wait(shared);
+  Wait(Lease(), "a/2");
+  Unlock(holder);
+  EXPECT_EQ(first.response.value().status, 200);
+  EXPECT_EQ(second.response.value().status, 200);
+  EXPECT_FALSE(ViewOf("a").is_free);
+}
+
 TEST_F(EtcdDoorTest, S34_AKeyDoesNotStayWithoutItsLock) {
   EXPECT_EQ(Put(LockKey(Lease()), "no lease").status, 501);
   EXPECT_FALSE(ViewOf("a").is_free);
