@@ -7,20 +7,20 @@
 namespace lockservice::doors::redis {
 namespace {
 
-// Whether the end of `lease` has begun the lock's dispute. A connection of a pool also remembers
+// A connection of a pool also remembers
 // grants that were freed through another connection, and those do not make it late.
-bool HasBegunDispute(Gateway& gateway, const Caller& caller, const std::string& name,
-                     LeaseId lease) {
-  constexpr std::uint32_t kEventsOfTwoGrants = 16;
+bool MayHaveExpired(Gateway& gateway, const Caller& caller, const std::string& name,
+                    LeaseId lease) {
+  constexpr std::uint32_t kEventsOfAGrant = 16;
   const paxos::CommandIndex granted{FirstOfItsCommand(lease).value()};
   const auto peeked = gateway.Peek(
-      caller, ReadEvents{.name = name, .after = EndOf(granted), .limit = kEventsOfTwoGrants});
+      caller, ReadEvents{.name = name, .after = EndOf(granted), .limit = kEventsOfAGrant});
   if (!peeked.has_value()) return true;
   // If the history is too short to tell, the client counts as late, which is the safe side.
-  return std::ranges::none_of(std::get<EventPage>(peeked->reply).events, [lease](
-                                                                             const Event& event) {
-    return EndsHold(event.change) && (event.session != lease || event.change == Change::kReleased);
-  });
+  return std::ranges::none_of(std::get<EventPage>(peeked->reply).events,
+                              [lease](const Event& event) {
+                                return event.session == lease && event.change == Change::kReleased;
+                              });
 }
 
 }  // namespace
@@ -34,7 +34,7 @@ bool ReportDisputes(const DoorContext& context, const Caller& caller, const OwnG
   const auto taken = std::ranges::find_if(
       disputed, [&grants](const std::string& name) { return grants.Find(name) != nullptr; });
   return taken == disputed.end() ||
-         !HasBegunDispute(context.gateway, caller, *taken, grants.Find(*taken)->lease);
+         !MayHaveExpired(context.gateway, caller, *taken, grants.Find(*taken)->lease);
 }
 
 // [U1] A lease that knows its last renewal proves that all servers know the call.

@@ -51,6 +51,8 @@ LockOutcome Rehearsal::Decide(const LockRequest& request) {
   };
   const DelRule rule = is_compared ? DelRule::kAny : del_rule_;
   const std::vector<std::string> disputed = planner_with(rule).Disputed();
+  if (request.verb != Verb::kLook && !request.takes())
+    touched_.insert(request.names.begin(), request.names.end());
   disputed_.insert(disputed_.end(), disputed.begin(), disputed.end());
   const Planner planner =
       planner_with(lets_disputes_pass_ && !disputed.empty() ? DelRule::kAny : rule);

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,8 @@ class Rehearsal {
   void LetDisputesPass() { lets_disputes_pass_ = true; }
   // As Planner::Disputed, for all requests so far.
   [[nodiscard]] const std::vector<std::string>& disputed() const { return disputed_; }
+  // The locks that they have tried to free or to give another TTL.
+  [[nodiscard]] const std::set<std::string>& touched() const { return touched_; }
 
  private:
   LockOutcome Look(const LockRequest& request);
@@ -63,6 +66,7 @@ class Rehearsal {
   std::vector<ActTogether::Step> steps_;
   bool lets_disputes_pass_ = false;
   std::vector<std::string> disputed_;
+  std::set<std::string> touched_;
 };
 
 }  // namespace lockservice::doors::redis

@@ -202,7 +202,7 @@ void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& re
   if (is_slow && std::exchange(run->work, Work::kLong) == Work::kShort)
     return RehearseSoon(run, read);
   together.steps = rehearsal.TakeSteps();
-  std::vector<LeaseAction> contests = ReportOnce(*run, rehearsal.disputed());
+  std::vector<LeaseAction> contests = ReportOnce(*run, rehearsal);
   if (contests.empty()) return Commit(run, std::move(answers), std::move(together));
   client_.steps.ActAll(
       std::move(contests),
@@ -210,15 +210,16 @@ void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& re
 }
 
 // A refused script frees none of its locks, and a refused command none of those that it names.
-std::vector<LeaseAction> Transaction::ReportOnce(Run& run,
-                                                 const std::vector<std::string>& disputed) {
+std::vector<LeaseAction> Transaction::ReportOnce(Run& run, const Rehearsal& rehearsal) {
+  const std::vector<std::string>& disputed = rehearsal.disputed();
   if (disputed.empty() || std::exchange(run.has_reported, true)) return {};
   const Caller& caller = client_.steps.caller();
   const bool may_be_holder =
       ReportDisputes(client_.commons.context, caller, client_.grants, disputed);
   for (const std::string& name : disputed) client_.grants.Remove(name);
   if (!may_be_holder) return {};
-  std::set<std::string> left(run.declared.begin(), run.declared.end());
+  std::set<std::string> left;
+  if (run.script) left = rehearsal.touched();
   for (const LockRequest& request : run.requests) {
     if (request.verb != Verb::kLook &&
         std::ranges::find_first_of(request.names, disputed) != request.names.end())

@@ -57,7 +57,7 @@ class Transaction {
   // Gives the answers.
   paxos::Result<std::string> Play(const Run& run, Rehearsal& rehearsal);
   // Gives the calls that record a refusal.
-  std::vector<LeaseAction> ReportOnce(Run& run, const std::vector<std::string>& disputed);
+  std::vector<LeaseAction> ReportOnce(Run& run, const Rehearsal& rehearsal);
   void Commit(const std::shared_ptr<Run>& run, paxos::Result<std::string> answers,
               ActTogether together);
   // False: it waits for other writers, and is then rehearsed again.

@@ -180,6 +180,23 @@ TEST_F(RedisSuccessorTest, TheOperatorCanTurnRefusalsIntoWarnings) {
   EXPECT_EQ(gateway_.disputes().CountOf(Door::kRedis), kWaysWithoutValue.size());
 }
 
+TEST_F(RedisSuccessorTest, AClientThatIsLateByTwoGrantsDoesNotEndTheDispute) {
+  for (const bool comes : {false, true, false}) {
+    bob_.Ask("SET k b NX PX 1000");
+    EXPECT_FALSE(ViewOf("k").lease->is_undisputed);
+    if (comes) ann_.Ask("DEL k");
+    table_.Advance(seconds{2});
+  }
+}
+
+TEST_F(RedisSuccessorTest, ARefusedScriptLeavesTheGuardOfAKeyThatItOnlyDeclares) {
+  bob_.Ask("SET k b NX PX 1000\r\nSET l b NX PX 1000");
+  FakeClient(commons_, table_).AskWords({"EVAL", "redis.call('del', 'k')", "2", "k", "l"});
+  table_.Advance(seconds{2});
+  bob_.Ask("SET l c NX PX 1000");
+  EXPECT_FALSE(ViewOf("l").lease->is_undisputed);
+}
+
 TEST_F(RedisLocksTest, AGrantThatItsPoolHasFreedDoesNotMakeAConnectionLate) {
   ann_.Ask("SET k a NX PX 1000");
   bob_.Ask("DEL k\r\nSET k dies NX PX 1000");
