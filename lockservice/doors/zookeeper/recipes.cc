@@ -156,6 +156,9 @@ std::optional<KeyClaim> ClaimOfContender(std::string_view beginning, LeaseId ses
     std::string placeholder = beginning.size() > kNameBytesMax
                                   ? blanked
                                   : AsOfAWriter(WithWordsOfLock(blanked, own, lock), blanked, lock);
+    // The session's id can equal a number in the path by chance.
+    if (!stem.starts_with(lock.substr(lock.rfind('/') + 1)))
+      placeholder = WithoutSessionId(placeholder, session);
     if (lockservice::detail::IsNamedByALibrary(stem) && stem != recipe.ending)
       placeholder = "held-at-another-door-" + std::string(recipe.of_writers);
     return KeyClaim{lock, std::string(ParentOf(beginning)) + '/' + placeholder};
