@@ -43,6 +43,7 @@ class Interpreter {
 
  private:
   static constexpr int kInstructionsOfAHook = 10;
+  static constexpr unsigned kBriefRunsInAWhole = 40;
   static constexpr int kAnswerDepthMax = 32;
 
   static Interpreter& Of(lua_State* lua) {
@@ -69,7 +70,8 @@ class Interpreter {
     PushWords(call_.argv);
     lua_call(lua_, 6, 1);
     lua_setfenv(lua_, -2);
-    deadline_ = host_->now() + kLuaTimeMax / (host_->is_brief ? 5 : 1);
+    deadline_ =
+        host_->now() + paxos::Duration{kLuaTimeMax} / (host_->is_brief ? kBriefRunsInAWhole : 1);
     lua_sethook(lua_, Hook, LUA_MASKCOUNT | LUA_MASKCALL, kInstructionsOfAHook);
     if (lua_pcall(lua_, 0, 1, 0) != 0) {
       if (lua_istable(lua_, -1)) lua_getfield(lua_, -1, "err");
@@ -105,7 +107,7 @@ class Interpreter {
   }
 
   [[nodiscard]] std::size_t ShareOf(std::size_t work) const {
-    return host_->is_brief ? work / 40 : work;
+    return host_->is_brief ? work / kBriefRunsInAWhole : work;
   }
 
   void StopForWork(const char* why) {

@@ -27,8 +27,8 @@ struct LuaHost {
   // Answers a command in RESP2. An error status ends the script.
   std::function<paxos::Result<std::string>(Words)> command{};
   std::function<paxos::Instant()> now{};
-  // The run gets a fortieth of the instructions and steps, and a fifth of the time. If it needs
-  // more, it ends with kOverloaded.
+  // The run gets a fortieth of the instructions, steps and time. If it needs more, it ends with
+  // kOverloaded.
   bool is_brief = false;
 };
 

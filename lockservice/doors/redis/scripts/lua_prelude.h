@@ -18,6 +18,16 @@ for _, name in ipairs{'find', 'match', 'gmatch', 'gsub'} do
     return search(subject, pattern, third, fourth)
   end
 end
+-- Each call of an iterator that has ended would repeat its last search.
+local gmatch = string.gmatch
+function string.gmatch(subject, pattern)
+  local search = gmatch(subject, pattern)
+  local function found(...)
+    if ... == nil then search = nil end
+    return ...
+  end
+  return function() if search then return found(search()) end end
+end
 string.dump, string.gfind, math.random, math.randomseed = nil
 function string.rep(text, count) return text == '' and '' or rep(text, count) end
 

@@ -85,8 +85,7 @@ constexpr Script Runs(Procedure procedure) { return {.procedure = procedure}; }
 
 // One for all connections of a door. A script is *in use* if it was loaded by SCRIPT LOAD, or was
 // called again. Scripts in use and the others have room for kLearnedMax each, and so have Lua
-// scripts and known ones. So a program that puts its values into the text of its scripts evicts
-// only those.
+// scripts and known ones. So scripts that are sent only once evict none that is in use.
 class Scripts {
  public:
   static constexpr std::size_t kLearnedMax = 1024;
