@@ -38,6 +38,8 @@ class OpenDoor {
   // For a planned stop: closes the port, and begins no further request. Requests that have begun go
   // on, and are answered. The door has no address afterwards.
   virtual void BeginStop() = 0;
+  // A request may be waiting for its turn at the door, where the gateway does not see it.
+  [[nodiscard]] virtual bool HasQueuedRequests() const { return false; }
 };
 
 struct RedisOptions {

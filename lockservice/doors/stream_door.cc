@@ -1,5 +1,6 @@
 #include "lockservice/doors/stream_door.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -31,6 +32,10 @@ class StreamDoor final : public OpenDoor {
   void BeginStop() override {
     port_.reset();
     for (const auto& [id, client] : clients_) client.connection->BeginStop();
+  }
+  [[nodiscard]] bool HasQueuedRequests() const override {
+    return std::ranges::any_of(
+        clients_, [](const auto& each) { return each.second.connection->HasQueuedRequests(); });
   }
 
  private:

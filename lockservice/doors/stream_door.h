@@ -16,8 +16,9 @@ class DoorConnection : public paxos::net::StreamHandler {
   [[nodiscard]] virtual bool HasRights() const = 0;
   // As OpenDoor::SendClientsAway.
   virtual void SendAway() = 0;
-  // As OpenDoor::BeginStop.
+  // These two are as in OpenDoor.
   virtual void BeginStop() = 0;
+  [[nodiscard]] virtual bool HasQueuedRequests() const { return false; }
 };
 
 // Counts the bytes that one connection keeps in memory, in Budgets::stream_bytes. A connection with

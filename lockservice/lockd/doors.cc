@@ -98,7 +98,7 @@ void Doors::Stop(std::function<void()> then) {
 
 void Doors::StopWhenIdle(paxos::Instant deadline) {
   stop_alarm_->Set(platform_.Now() + std::chrono::milliseconds{5}, [this, deadline] {
-    if (!gateway_.IsIdle()) {
+    if (!gateway_.IsIdle() || (redis_ && redis_->HasQueuedRequests())) {
       if (platform_.Now() < deadline) return StopWhenIdle(deadline);
       spdlog::warn("stopping although the cluster has not answered all requests of the doors");
       gateway_.GiveUpCalls();

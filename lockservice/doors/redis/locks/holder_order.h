@@ -38,6 +38,7 @@ class HolderOrder {
     void WhenFirst(std::function<void()> on_turn) { on_turn_ = std::move(on_turn); }
     void Leave();
     [[nodiscard]] bool waits() const { return blocked_ > 0; }
+    [[nodiscard]] bool has_entered() const { return !holders_.empty(); }
 
    private:
     HolderOrder& order_;

@@ -11,7 +11,8 @@
 namespace lockservice::doors::redis {
 namespace {
 
-// A transaction is given up once it has had both so many attempts and so much time.
+// A transaction is given up once it has had both so many attempts and so much time, or has waited
+// that long for its turn.
 constexpr int kAttemptsMin = 16;
 constexpr std::chrono::seconds kAttemptsTime{5};
 constexpr std::size_t kAnswersBytesMax = std::size_t{4} << 20;
@@ -27,6 +28,10 @@ std::vector<std::string> NamesWrittenBy(const ActTogether::Step& step) {
   std::vector<std::string> names;
   for (const Claim& claim : std::get<OpenLease>(step).take->claims) names.push_back(claim.name);
   return names;
+}
+
+paxos::Status TooBusy() {
+  return {paxos::ErrorCode::kOverloaded, "its keys change too fast; nothing was done"};
 }
 
 paxos::Status TooLarge() { return Wrong("the values of these keys are too large for one answer"); }
@@ -47,7 +52,6 @@ struct Transaction::Run {
   int attempts = 0;
   bool has_reported = false;  // a dispute
   paxos::Instant first_begun{};
-  bool is_in_line = false;
   // ---- of the last attempt
   paxos::Instant begun{};
   ReadResult read{};
@@ -150,8 +154,7 @@ void Transaction::Attempt(const std::shared_ptr<Run>& run) {
   run->begun = Now();
   if (++run->attempts == 1) run->first_begun = run->begun;
   if (run->attempts > kAttemptsMin && run->begun - run->first_begun > kAttemptsTime)
-    return client_.Refuse(
-        {paxos::ErrorCode::kOverloaded, "its keys change too fast; nothing was done"});
+    return client_.Refuse(TooBusy());
   if (run->script) {
     return client_.steps.CatchUp(GetTotals{},
                                  [this, run](const ReadResult& read) { RehearseSoon(run, read); });
@@ -162,6 +165,7 @@ void Transaction::Attempt(const std::shared_ptr<Run>& run) {
 }
 
 void Transaction::RehearseSoon(const std::shared_ptr<Run>& run, const ReadResult& read) {
+  if (run->work == Work::kLong) client_.turn.Leave();  // a slow script would hold up the others
   client_.steps.Yield(run->work, [this, run, read] { Rehearse(run, read); });
 }
 
@@ -249,14 +253,17 @@ void Transaction::Commit(const std::shared_ptr<Run>& run, paxos::Result<std::str
 bool Transaction::TakeTurn(const std::shared_ptr<Run>& run) {
   constexpr paxos::Duration kGapMax = std::chrono::milliseconds{250};
   if (std::exchange(run->has_waited, false)) {
-    run->attempts = 0;
+    if (Now() - run->first_begun > kAttemptsTime) {
+      client_.Refuse(TooBusy());
+      return false;
+    }
     const paxos::Duration gap = std::min(2 * client_.commons.attempt_time, kGapMax);
     const bool leaves_gap =
         gap > paxos::Duration{} && client_.commons.context.platform.Draw() % 4 == 0;
     leaves_gap ? client_.steps.Pause(gap, [this, run] { Attempt(run); }) : Attempt(run);
     return false;
   }
-  if (std::exchange(run->is_in_line, true)) return true;
+  if (client_.turn.has_entered() || run->work == Work::kLong) return true;
   for (const ActTogether::Step& step : run->steps) {
     for (const std::string& name : NamesWrittenBy(step))
       client_.turn.Enter(HolderOrder::HolderOf(name, ""), HolderOrder::Kind::kOther);
@@ -291,7 +298,14 @@ paxos::Result<std::string> Transaction::Play(const Run& run, Rehearsal& rehearsa
 
 void Transaction::OnActed(const std::shared_ptr<Run>& run, const OperationReply& reply) {
   client_.commons.attempt_time = Now() - run->begun;
-  if (std::holds_alternative<Denied>(reply)) return Attempt(run);
+  if (const auto* denied = std::get_if<Denied>(&reply)) {
+    // Its turn does not help against the writers of a lock that it only reads.
+    const auto writes_it = [denied](const ActTogether::Step& step) {
+      return std::ranges::count(NamesWrittenBy(step), denied->name) > 0;
+    };
+    if (std::ranges::none_of(run->steps, writes_it)) client_.turn.Leave();
+    return Attempt(run);
+  }
   const auto* leased = std::get_if<Leased>(&reply);
   if (leased == nullptr || leased->count == 0)
     return client_.Refuse({paxos::ErrorCode::kOverloaded, "there is no room for more locks"});

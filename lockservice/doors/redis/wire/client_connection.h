@@ -45,6 +45,7 @@ class ClientConnection final : public DoorConnection {
   [[nodiscard]] bool HasRights() const override;
   void SendAway() override;
   void BeginStop() override;
+  [[nodiscard]] bool HasQueuedRequests() const override { return client_.turn.has_entered(); }
 
  private:
   void OnAnswered();

@@ -204,5 +204,16 @@ TEST_F(RedisLuaTest, WritersOfOneKeyTakeTurnsAndReadersDoNotWait) {
   EXPECT_EQ(table_.counted.calls, 33U);
 }
 
+TEST_F(RedisLuaTest, AWriterWhoseTurnComesTooLateDoesNothing) {
+  HolderOrder::Place slow_writer(commons_.writers);
+  slow_writer.Enter(HolderOrder::HolderOf("k", ""), HolderOrder::Kind::kOther);
+  EXPECT_EQ(Eval(kTake), "");
+  EXPECT_TRUE(ann_.connection.HasQueuedRequests());
+  Advance(6s);
+  slow_writer.Leave();
+  EXPECT_EQ(CodeOf(ann_.Receive()), "-TRYAGAIN");
+  EXPECT_TRUE(IsFree("k"));
+}
+
 }  // namespace
 }  // namespace lockservice::doors::redis::lua_test
