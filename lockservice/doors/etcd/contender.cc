@@ -26,15 +26,13 @@ const KeyRecord* Contender::OwnKey() const {
 // The contender of a lock such as "NAME/4711" looks only at the keys below that longer name. So it
 // never believes that it holds NAME, and matters only if it came first, as in etcd.
 //
-// A Campaign passes no key, since the oldest key names the leader. Once the own key holds the lock,
-// all calls of its lease must agree, or one would delete the key with which another was answered.
+// Once the own key holds the lock, all calls of its lease must agree, or one would delete the key
+// with which another was answered. So its flags keep `asked_`, until its holder writes it again.
 std::optional<Version> Contender::DeeperLocksCountUpTo() const {
   const KeyRecord* own = OwnKey();
-  if (own == nullptr || !leasing::HoldsAlone(*own))
-    return note_ == kLockNote ? asked_ : std::nullopt;
-  const std::optional<Holder> holder =
-      call_.Glance(request_.name).value_or(leasing::Sight{}).holder;
-  return holder && holder->note == kLockNote ? std::optional(Version{}) : std::nullopt;
+  if (own == nullptr || !leasing::HoldsAlone(*own)) return asked_;
+  if (own->writes > 1) return Version{};
+  return own->flags != 0 ? std::optional(Version{own->flags}) : std::nullopt;
 }
 
 // A lease that has its place by a Mutex keeps that place, and waits for all keys before it.
@@ -56,7 +54,8 @@ const KeyRecord* Contender::FindRival() const {
 }
 
 void Contender::LookForRivals() {
-  if (!asked_) asked_ = call_.feed().applied;
+  // A Campaign passes no key, since the oldest key names the leader.
+  if (!asked_ && note_ == kLockNote) asked_ = call_.feed().applied;
   if (const KeyRecord* rival = FindRival()) {
     ticket_ = call_.follower().When(call_.gateway(), {rival->name}, [this](const auto& woken) {
       if (!woken.has_value()) return call_.Fail(woken.error());
@@ -100,6 +99,7 @@ void Contender::Take() {
 void Contender::PutOwnerKey(const Taken& taken) {
   const PutKey put{.name = key_,
                    .bytes = request_.value,
+                   .flags = asked_.value_or(Version{}).value(),
                    .lease = lease_,
                    .claim = KeyClaim{.lock = request_.name, .token = taken.token}};
   Branch is_there{{{{key_}, KeyField::kToken, Relation::kEqual, taken.token.value()}}, 0, 1};
