@@ -29,6 +29,16 @@ def killed(_: Cluster, server: Server) -> Iterator[None]:
 
 
 @contextlib.contextmanager
+def stopped(_: Cluster, server: Server) -> Iterator[None]:
+    """A planned stop, as in an upgrade."""
+    assert server.process is not None and server.process.poll() is None, f"{server.name} ended by itself"
+    server.process.terminate()
+    assert server.await_end() == 0, server.read_log()[-4000:]
+    yield
+    server.start()
+
+
+@contextlib.contextmanager
 def paused(_: Cluster, server: Server) -> Iterator[None]:
     assert server.process is not None
     server.process.send_signal(signal.SIGSTOP)

@@ -26,7 +26,7 @@ final class Redissons {
     if (Boolean.getBoolean("patient")) {
       int patienceMs = 1000 * Scene.PATIENCE_S;
       servers.setConnectTimeout(patienceMs);
-      servers.setTimeout(patienceMs);
+      servers.setTimeout(Integer.getInteger("timeout", patienceMs));
       servers.setRetryAttempts(Scene.PATIENCE_S);
     }
     if (trust != null) {
