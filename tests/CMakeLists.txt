@@ -257,6 +257,8 @@ if(QUORATE_PROGRAMS)
   endforeach()
   # Three releases. Dozens of threads in a cold JVM must keep leases of a few seconds.
   set_tests_properties(Doors.redis/redisson_test PROPERTIES TIMEOUT 2700 RUN_SERIAL ON)
+  # Some forty programs must renew their locks in time.
+  set_tests_properties(Doors.life/life_test PROPERTIES TIMEOUT 1800 RUN_SERIAL ON)
   set_tests_properties(Doors.differential/consul_test PROPERTIES SKIP_REGULAR_EXPRESSION "^skipped: ")
 
   # The long checks install groff.

@@ -11,15 +11,16 @@ from cluster import PATIENCE_S, spawn
 
 # What zkCli.sh runs. A kill of that script would leave Java running.
 ZKCLI = ["java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", real_zookeeper.JARS,
-         "org.apache.zookeeper.ZooKeeperMain", "-timeout", "120000", "-server"]
+         "org.apache.zookeeper.ZooKeeperMain"]
 # zkCli prints no prompt into a pipe, so each command is followed by one that it answers by itself.
 MARK, MARK_ANSWER = "printwatches", "printwatches is on"
 
 
 class Shell:
-    def __init__(self, hosts):
+    def __init__(self, hosts, session_s=120):
         self.lines, self.events = queue.Queue(), queue.Queue()
-        self.process = spawn([*ZKCLI, ",".join(hosts)], env={"PATH": os.environ["PATH"]}, text=True,
+        command = [*ZKCLI, "-timeout", str(1000 * session_s), "-server", ",".join(hosts)]
+        self.process = spawn(command, env={"PATH": os.environ["PATH"]}, text=True,
                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()
