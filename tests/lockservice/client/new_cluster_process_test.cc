@@ -9,6 +9,17 @@ namespace {
 
 class NewClusterTest : public SessionsFixture {
  protected:
+  void SetUp() override {
+    ASSERT_NO_FATAL_FAILURE(SessionsFixture::SetUp());
+    AwaitInstanceId(*ann);
+  }
+
+  // A cluster serves before it has the id by which watches know it. A transaction waits for the
+  // raise of the levels, and the id is the entry after that.
+  static void AwaitInstanceId(Session& session) {
+    for (const char* bytes : {"levels", "id"}) EXPECT_TRUE(Value(session, "has").Set(bytes));
+  }
+
   void MakeAnew() {
     KillNode(0);
     std::filesystem::remove_all(node_dir(0));
@@ -62,6 +73,7 @@ TEST_F(NewClusterTest, ANewLeaderWithTheOldTokenIsTold) {
   ASSERT_NO_FATAL_FAILURE(MakeAnew());
   const auto cleo = Open();
   const auto dan = Open();
+  AwaitInstanceId(*cleo);
   const Lock office = *Election(*cleo, "chief").Campaign("cleo");
   ASSERT_EQ(office.token(), old_office.token());
   const auto next = leaders.Next({.timeout = kNoWait});
