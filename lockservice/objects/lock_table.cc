@@ -25,6 +25,7 @@ constexpr std::uint32_t kOriginsSection = 3;
 constexpr std::uint32_t kResumesSection = 4;
 constexpr std::uint32_t kHoldersSection = 5;
 constexpr std::uint32_t kContendersSection = 6;
+constexpr std::uint32_t kExcusesSection = 7;
 
 // One function for each operation. None: the call waits.
 struct Execute {
@@ -169,6 +170,10 @@ const char* LoadSections(LockTableParts& table, std::uint32_t layout, paxos::Bin
   if (section == kContendersSection && layout >= kContendersLevel) {
     if (const char* flaw = table.locks.LoadContenders(reader)) return flaw;
     if (const char* flaw = table.leases.LoadMarksAndMaster(reader)) return flaw;
+    reader.Read(section);
+  }
+  if (section == kExcusesSection && layout >= detail::kExcusesLevel) {
+    if (const char* flaw = table.leases.excused_keys().Load(reader)) return flaw;
     reader.Read(section);
   }
   return section == kEndOfSections ? nullptr : "a section that this version does not know";
@@ -375,6 +380,7 @@ std::string LockTable::Snapshot() const {
   if (parts_->leases.NeedsHoldersLevel()) layout = kHoldersLevel;
   if (parts_->locks.contenders().size() > 0 || parts_->leases.HasMarksOrMaster())
     layout = kContendersLevel;
+  if (!parts_->leases.excused_keys().empty()) layout = detail::kExcusesLevel;
   writer.Write(layout);
   writer.Write(parts_->now.index);
   parts_->locks.Save(writer);
@@ -407,6 +413,10 @@ std::string LockTable::Snapshot() const {
     parts_->locks.SaveContenders(writer);
     parts_->leases.SaveMarksAndMaster(writer);
   }
+  if (layout >= detail::kExcusesLevel) {
+    writer.Write(kExcusesSection);
+    parts_->leases.excused_keys().Save(writer);
+  }
   writer.Write(kEndOfSections);
   return bytes;
 }
@@ -416,7 +426,7 @@ paxos::Status LockTable::Restore(std::string_view snapshot) {
   paxos::BinaryReader reader(snapshot.substr(has_layout ? kLayoutFollows.size() : 0));
   std::uint32_t layout = kObjectsLevel;
   if (has_layout) reader.Read(layout);
-  if (reader.ok() && (layout < kObjectsLevel || layout > kContendersLevel))
+  if (reader.ok() && (layout < kObjectsLevel || layout > kLockTableLevel))
     return {paxos::ErrorCode::kForeign, "restore locks: layout " + std::to_string(layout)};
   auto parts = std::make_unique<LockTableParts>(parts_->options);
   const char* flaw =

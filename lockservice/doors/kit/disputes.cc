@@ -23,4 +23,11 @@ void Disputes::Report(const DoorContext& context, Door door, const std::string& 
                   door == Door::kRedis ? ", --redis-del user" : ""));
 }
 
+bool Disputes::MayTakeForLate(const std::string& lock) {
+  constexpr std::size_t kRememberedMax = 10'000;
+  if (taken_for_late_.erase(lock) > 0) return false;
+  if (taken_for_late_.size() == kRememberedMax) taken_for_late_.clear();
+  return taken_for_late_.insert(lock).second;
+}
+
 }  // namespace lockservice::doors

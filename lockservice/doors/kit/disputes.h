@@ -33,6 +33,9 @@ class Disputes {
   // Counts and logs a request under rule 3. The log names at most 100 locks an hour, since it has
   // room for only so many different warnings.
   void Report(const DoorContext& context, Door door, const std::string& lock);
+  // A door asks this before it leaves a refusal uncontested, because the connection looks late. The
+  // connections of a pool can look so for ever, so of two such refusals the second is contested.
+  bool MayTakeForLate(const std::string& lock);
   [[nodiscard]] std::uint64_t CountOf(Door door) const {
     return counts_.contains(door) ? counts_.at(door) : 0;
   }
@@ -40,6 +43,7 @@ class Disputes {
  private:
   bool refuses_ = true;
   std::map<Door, std::uint64_t> counts_;
+  std::set<std::string> taken_for_late_;
   std::set<std::string> named_;
   paxos::Instant named_since_{};
 };

@@ -27,7 +27,7 @@ class Editor {
   // A placeholder needs an earlier revision than its key, and whether there is one shows only at
   // that step. So an edit that may need one leaves a revision free.
   Editor(KeyStore& keys, LockSet& locks, const std::map<LeaseId, LeaseFacts>& leases,
-         ExpiryMarks& marks, const Tenant& tenant, const EditKeys& edit)
+         KeyMarks& marks, const Tenant& tenant, const EditKeys& edit)
       : keys_(keys),
         locks_(locks),
         leases_(leases),
@@ -328,7 +328,8 @@ class Editor {
     if (lock.AnyOwn(request_->owner())) return EditFault::kBusy;
     if (const std::optional<OperationReply> refusal = locks_.Refusal(*request_))
       return std::holds_alternative<Denied>(*refusal) ? EditFault::kBusy : EditFault::kFull;
-    const bool is_disputed = !has_contenders_ || marks_.Has(claim.lock) || key.token != Token{};
+    const bool may_come_late = marks_.expired.Has(claim.lock) || key.token != Token{};
+    const bool is_disputed = !has_contenders_ || (may_come_late && !marks_.excused.Has(claim.lock));
     key.tie = {claim.lock, mode, now.index, claim.is_guarded && is_disputed};
     waits_ = !lock.queue().empty() || !lock.Fits(*request_, request_->claim());
     key.token = waits_ ? Token{} : revision_;
@@ -357,8 +358,10 @@ class Editor {
     const bool is_granted = outcome && std::holds_alternative<Taken>(*outcome);
     PAXOS_CHECK("S34", is_granted == (request_ && !waits_), keys_.now().index);
     keys_.AdvanceTo(revision_);
-    if (request_ && request_->claim().mode == Mode::kExclusive)
-      marks_.Remove(request_->claim().name);
+    if (request_ && request_->claim().mode == Mode::kExclusive) {
+      marks_.expired.Remove(request_->claim().name);
+      marks_.excused.Remove(request_->claim().name);
+    }
     Claims claims(keys_, locks_);
     if (waits_) {
       locks_.placeholders().locks.insert(request_->claim().name);
@@ -386,7 +389,7 @@ class Editor {
   KeyStore& keys_;
   LockSet& locks_;
   const std::map<LeaseId, LeaseFacts>& leases_;
-  ExpiryMarks& marks_;
+  KeyMarks& marks_;
   const Tenant& tenant_;
   const EditKeys& edit_;
   const Revision revision_;
@@ -410,7 +413,7 @@ class Editor {
 }  // namespace
 
 Edited ApplyEdit(KeyStore& keys, LockSet& locks, const std::map<LeaseId, LeaseFacts>& leases,
-                 ExpiryMarks& marks, const Tenant& tenant, const EditKeys& edit,
+                 KeyMarks& marks, const Tenant& tenant, const EditKeys& edit,
                  std::uint32_t resumes_of_writer) {
   return Editor(keys, locks, leases, marks, tenant, edit).Run(resumes_of_writer);
 }

@@ -16,7 +16,7 @@ inline constexpr std::chrono::milliseconds kTtlOfEnded{1};
 
 // The edit must be valid. The caller serves the queues.
 Edited ApplyEdit(KeyStore& keys, LockSet& locks, const std::map<LeaseId, LeaseFacts>& leases,
-                 ExpiryMarks& marks, const Tenant& tenant, const EditKeys& edit,
+                 KeyMarks& marks, const Tenant& tenant, const EditKeys& edit,
                  std::uint32_t resumes_of_writer);
 
 }  // namespace lockservice::detail

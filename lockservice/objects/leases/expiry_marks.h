@@ -10,9 +10,12 @@
 #include <string_view>
 #include <utility>
 
+#include "lockservice/objects/levels.h"
 #include "lockservice/objects/lock.h"
 
 namespace lockservice::detail {
+
+inline constexpr std::uint32_t kExcusesLevel = kForceLevel;
 
 class ExpiryMarks {
  public:
@@ -60,6 +63,16 @@ class ExpiryMarks {
   std::size_t marks_max_;
   std::list<std::string> names_;  // the oldest first
   std::map<std::string_view, std::list<std::string>::iterator> places_;
+};
+
+// The marks of etcd's and Consul's locks. The next grant of a name ends both kinds.
+struct KeyMarks {
+  explicit KeyMarks(std::size_t marks_max) : expired(marks_max), excused(marks_max) {}
+
+  ExpiryMarks expired;
+  // From kExcusesLevel on: a door has refused to free these. The next grant is undisputed however
+  // this one ends, since its client may well renew its lease, and may leave the key behind.
+  ExpiryMarks excused;
 };
 
 }  // namespace lockservice::detail

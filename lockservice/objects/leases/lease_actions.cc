@@ -66,6 +66,11 @@ std::optional<OperationReply> LeaseActions::Do(ContestLease& contest) {
   if (now_.levels.machine < kRenewalsLevel) return LockError::kBadOperation;  // [U1]
   if (const auto error = WhyNot(contest.lease)) return *error;
   set_.contested_.insert(contest.lease);
+  const bool has_keys = tenant_.door == Door::kEtcd || tenant_.door == Door::kConsul;
+  if (has_keys && now_.levels.machine >= kExcusesLevel) {  // [U1]
+    for (std::string& name : locks_.NamesHeldBy(contest.lease))
+      set_.excused_keys().Add(std::move(name));
+  }
   return Leased{{}, contest.lease};
 }
 

@@ -74,7 +74,7 @@ void LeaseSet::LeaveMarks(const LeaseFacts& lease) {
                         now_.levels.machine >= kContendersLevel;  // [U1]
   if ((!has_keys && !UsesMarks(lease)) || contested_.contains(lease.id)) return;
   for (std::string& name : locks_.NamesHeldBy(lease.id))
-    (has_keys ? key_marks_ : marks_).Add(std::move(name));
+    (has_keys ? key_marks_.expired : marks_).Add(std::move(name));
 }
 
 void LeaseSet::NoteRenewal(LeaseFacts& lease) {

@@ -85,16 +85,18 @@ class LeaseSet {
   const char* LoadHolders(paxos::BinaryReader& reader) { return holders_.Load(reader); }
   // What came with kContendersLevel: the expiry marks of keys, and the master for Redis clients.
   [[nodiscard]] bool HasMarksOrMaster() const {
-    return !key_marks_.empty() || redis_master_.epoch > 0;
+    return !key_marks_.expired.empty() || redis_master_.epoch > 0;
   }
   void SaveMarksAndMaster(paxos::BinaryWriter& writer) const {
     writer.Write(redis_master_);
-    key_marks_.Save(writer);
+    key_marks_.expired.Save(writer);
   }
   const char* LoadMarksAndMaster(paxos::BinaryReader& reader) {
     reader.Read(redis_master_);
-    return key_marks_.Load(reader);
+    return key_marks_.expired.Load(reader);
   }
+  // What came with kExcusesLevel.
+  [[nodiscard]] detail::ExpiryMarks& excused_keys() { return key_marks_.excused; }
   // S24: the endless leases of `from`, with their keys, and their holds under new tokens. It
   // follows ValueStore::CopyDurable.
   void CopyEndless(const LeaseSet& from);
@@ -139,7 +141,7 @@ class LeaseSet {
   std::map<LeaseId, LeaseFacts> leases_;
   std::map<WaitKey, WaitKey> call_of_wait_;
   detail::ExpiryMarks marks_;
-  detail::ExpiryMarks key_marks_{options_.expiry_marks_max};  // of etcd and Consul
+  detail::KeyMarks key_marks_{options_.expiry_marks_max};
   detail::RedisMaster redis_master_{};
   detail::HolderSet holders_{options_, *this, locks_};
   std::set<LeaseId> contested_;               // since their last renewal

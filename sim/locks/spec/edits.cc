@@ -292,6 +292,7 @@ class EditSpec {
     if (locks_.KnowsContenders() && key.token == Token{} &&
         std::ranges::count(locks_.expired_keys(), claim.lock) == 0)
       key.tie->is_guarded = false;
+    if (std::ranges::count(locks_.excused_keys(), claim.lock) > 0) key.tie->is_guarded = false;
     const lockservice::Take take{
         {{claim.lock, key.tie->mode}},
         lockservice::OwnerId{locks_.index().value()},
@@ -333,8 +334,10 @@ class EditSpec {
     keys_.SkipTo(revision_.prev());
     const auto reply = wait_ ? locks_.Ask(*wait_) : std::nullopt;
     keys_.SkipTo(revision_);
-    if (wait_ && wait_->claim().mode == Mode::kExclusive)
+    if (wait_ && wait_->claim().mode == Mode::kExclusive) {
       std::erase(locks_.expired_keys(), wait_->claim().name);
+      std::erase(locks_.excused_keys(), wait_->claim().name);
+    }
     if (reply) claims_.Conclude(locks_.index(), *reply);
     std::set<std::string> written;
     for (const KeySpec::KeyEvent& event : events_) {

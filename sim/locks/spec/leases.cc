@@ -11,6 +11,19 @@ using lockservice::kEndless;
 using lockservice::Leased;
 using std::chrono::milliseconds;
 
+namespace {
+
+void MarkNames(const std::vector<const LockSpec::Hold*>& holds, const LockLimits& limits,
+               std::vector<std::string>& marks) {
+  for (const LockSpec::Hold* hold : holds) {
+    std::erase(marks, hold->claim.name);
+    marks.push_back(hold->claim.name);
+    if (marks.size() > limits.expiry_marks_max) marks.erase(marks.begin());
+  }
+}
+
+}  // namespace
+
 std::optional<LockSpec::Reply> LockSpec::Do(const Call& call, const lockservice::LeaseCall& asked) {
   return std::visit([&](const auto& action) { return Act(call, asked.tenant, action); },
                     asked.action);
@@ -114,6 +127,10 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
   if (!KnowsRenewals()) return LockError::kBadOperation;
   if (const auto error = WhyNotFor(tenant, contest.lease)) return *error;
   contested_[contest.lease] = leases_.at(contest.lease).renewed;
+  const bool has_keys =
+      tenant.door == lockservice::Door::kEtcd || tenant.door == lockservice::Door::kConsul;
+  if (has_keys && now_.levels.machine >= 8)  // U1
+    MarkNames(HoldsOf(contest.lease), limits_, excused_keys_);
   return Leased{{}, contest.lease};
 }
 
@@ -411,11 +428,7 @@ void LockSpec::MarkNamesOf(LeaseId id) {
   if (!has_keys && (door != Door::kRedis || !KnowsRenewals())) return;
   std::vector<std::string>& marks = has_keys ? expired_keys_ : expired_at_redis_;
   if (contested_.contains(id) && contested_.at(id) == leases_.at(id).renewed) return;
-  for (const Hold* hold : HoldsOf(id)) {
-    std::erase(marks, hold->claim.name);
-    marks.push_back(hold->claim.name);
-    if (marks.size() > limits_.expiry_marks_max) marks.erase(marks.begin());
-  }
+  MarkNames(HoldsOf(id), limits_, marks);
 }
 
 void LockSpec::MarkIfBrokenAtOnce(const lockservice::Break& breaking) {

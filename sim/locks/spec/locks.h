@@ -174,6 +174,8 @@ class LockSpec {
   void Free(const Hold* hold);
   // The names whose last grant at the door of etcd or Consul has expired, the oldest first.
   std::vector<std::string>& expired_keys() { return expired_keys_; }
+  // The names whose last grant at those doors was contested, the oldest first.
+  std::vector<std::string>& excused_keys() { return excused_keys_; }
   // The hold keeps its old note if there is no room for the new one.
   void SetNote(const Hold* hold, const std::string& note);
 
@@ -324,6 +326,7 @@ class LockSpec {
   std::set<std::pair<std::string, Token>> freed_;
   std::set<Token> rewritten_;
   std::vector<std::string> expired_keys_;
+  std::vector<std::string> excused_keys_;
   std::uint64_t master_epoch_ = 0;
   std::map<SessionId, lockservice::Origin> origins_;  // also some that nothing needs any more
   const lockservice::Traced* forcing_ = nullptr;      // while a call is applied that may be force

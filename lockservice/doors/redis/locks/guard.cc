@@ -34,7 +34,8 @@ bool ReportDisputes(const DoorContext& context, const Caller& caller, const OwnG
   const auto taken = std::ranges::find_if(
       disputed, [&grants](const std::string& name) { return grants.Find(name) != nullptr; });
   return taken == disputed.end() ||
-         !MayHaveExpired(context.gateway, caller, *taken, grants.Find(*taken)->lease);
+         !MayHaveExpired(context.gateway, caller, *taken, grants.Find(*taken)->lease) ||
+         !disputes.MayTakeForLate(*taken);
 }
 
 // [U1] A lease that knows its last renewal proves that all servers know the call.

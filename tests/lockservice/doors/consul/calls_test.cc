@@ -531,4 +531,18 @@ TEST_F(ConsulDoorTest, AWatchersIndexGrowsWhenAnotherDoorReleases) {
   EXPECT_GT(std::stoull(IndexOf(watch.response.value_or(Get()))), held);
 }
 
+TEST_F(ConsulDoorTest, AKeyThatARefusedHolderLeavesBehindDisputesNothing) {
+  Holder();
+  Pass(seconds{20});
+  Pass(seconds{20});
+  const std::string refused = Holder();
+  EXPECT_EQ(Delete("a").status, 501);
+  Renew(refused);
+  ASSERT_TRUE(gateway_.table.Restore(gateway_.table.Snapshot()).ok());
+  Pass(seconds{20});
+  Pass(seconds{20});
+  Holder();
+  EXPECT_EQ(Delete("a").body, "true");
+}
+
 }  // namespace lockservice::doors::consul::calls_test
