@@ -7,6 +7,7 @@
 
 #include "lockservice/access/logins.h"
 #include "lockservice/access/secrets.h"
+#include "lockservice/objects/leases/script_commit.h"
 #include "lockservice/objects/leases/upkeep.h"
 #include "net/address.h"
 
@@ -64,8 +65,8 @@ std::string WhyNot(const Caller& caller, const Need& need) {
 // any door, or keys. Consul's own tools end the sessions of other users too.
 std::optional<Demand> DemandOfRemoval(const Caller& caller, const Operation& operation) {
   const auto* call = std::get_if<LeaseCall>(&operation);
-  if (call != nullptr && std::holds_alternative<detail::OpaqueAction>(call->action))
-    return DemandOf(operation);
+  const auto* opaque = call != nullptr ? std::get_if<detail::OpaqueAction>(&call->action) : nullptr;
+  if (opaque != nullptr && !IsScriptCommit(*opaque)) return DemandOf(operation);
   if (call == nullptr || call->tenant == caller.tenant()) return std::nullopt;
 
   const Need administers{Right::kAdminister, Reach::kSome, {}};

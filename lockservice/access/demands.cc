@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "lockservice/access/rules.h"
+#include "lockservice/objects/leases/script_commit.h"
 #include "lockservice/objects/leases/upkeep.h"
 
 namespace lockservice {
@@ -131,7 +132,19 @@ struct DemandTable {
   Demand operator()(const CloseLease&) const {
     return {"close", Audited::kWithAll, {kMayTakeSome}};
   }
+  [[nodiscard]] Demand OfScript(const std::shared_ptr<const detail::ScriptCommit>& commit) const {
+    Demand demand = (*this)(commit->together);
+    demand.decoded = commit;
+    for (const VersionIs& version : commit->versions) demand.needs.push_back(Part{}(version));
+    for (const detail::NewNote& change : commit->notes)
+      demand.needs.push_back({Right::kTake, Reach::kName, change.name});
+    for (const detail::CompanionWrite& write : commit->companions)
+      demand.needs.push_back({Right::kTake, Reach::kName, write.name});
+    return demand;
+  }
   Demand operator()(const detail::OpaqueAction& opaque) const {
+    if (std::optional<detail::ScriptCommit> commit = ScriptCommitIn(opaque))
+      return OfScript(std::make_shared<detail::ScriptCommit>(*std::move(commit)));
     const bool removes = !paxos::BeginsAs<detail::RedisMaster, detail::UpkeepAction>(opaque.bytes);
     return {removes ? "remove session" : "name master",
             removes ? Audited::kAlways : Audited::kNever,

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string_view>
 #include <vector>
 
@@ -30,11 +31,12 @@ struct Need {
 // When the audit log has a line for a request that was permitted.
 enum class Audited : std::uint8_t { kNever, kWithAll, kAlways };
 
-// Its names point into the request.
+// Its names point into the request, or into `decoded`.
 struct Demand {
   const char* action = "";  // for the audit log
   Audited audited = Audited::kNever;
-  std::vector<Need> needs{};  // all of them
+  std::vector<Need> needs{};              // all of them
+  std::shared_ptr<const void> decoded{};  // what an opaque request contains
 };
 
 Demand DemandOf(const Operation& operation);

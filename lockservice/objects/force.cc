@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lockservice/objects/leases/script_commit.h"
 #include "lockservice/objects/leases/upkeep.h"
 
 namespace lockservice::detail {
@@ -14,8 +15,8 @@ bool MayBeForce(const LeaseCall& call) {
     const auto* free = std::get_if<FreeHeld>(&action);
     return free != nullptr && door != Door::kHttp && !free->proof.note;
   };
-  if (const auto* together = std::get_if<ActTogether>(&call.action))
-    return std::ranges::any_of(together->steps, frees_blindly);
+  if (const std::optional<ScriptCommit> commit = AsScriptCommit(call.action))
+    return std::ranges::any_of(commit->together.steps, frees_blindly);
   if (const auto* edit = std::get_if<EditKeys>(&call.action)) {
     return std::ranges::any_of(edit->steps, [edit](const EditStep& step) {
       const auto* put = std::get_if<PutKey>(&step);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "lockservice/objects/leases/script_commit.h"
+
 namespace lockservice {
 namespace {
 
@@ -73,9 +75,13 @@ struct ValidateAction {
     }
     return Status::Ok();
   }
-  template <detail::OneOf<RenewLease, CloseLease, TakeInLease, ContestLease, ResumeLease,
-                          detail::OpaqueAction>
-                ById>
+  Status operator()(const detail::OpaqueAction& opaque) const {
+    const std::optional<detail::ScriptCommit> commit = ScriptCommitIn(opaque);
+    if (!commit) return Status::Ok();
+    const Status valid = (*this)(commit->together);
+    return valid.ok() ? ValidateBesideSteps(*commit) : valid;
+  }
+  template <detail::OneOf<RenewLease, CloseLease, TakeInLease, ContestLease, ResumeLease> ById>
   Status operator()(const ById& /*action*/) const {
     return Status::Ok();
   }
@@ -109,10 +115,12 @@ bool TakesSomething(const LeaseCall& call) {
 
 std::size_t LeasesOpenedBy(const LeaseAction& action) {
   if (const auto* enter = std::get_if<EnterHold>(&action)) return enter->notes.size();
-  const auto* together = std::get_if<ActTogether>(&action);
-  if (together == nullptr) return std::holds_alternative<OpenLease>(action) ? 1 : 0;
+  const std::optional<detail::ScriptCommit> commit = detail::AsScriptCommit(action);
+  if (!commit) return std::holds_alternative<OpenLease>(action) ? 1 : 0;
   const auto opens = [](const auto& step) { return std::holds_alternative<OpenLease>(step); };
-  return static_cast<std::size_t>(std::ranges::count_if(together->steps, opens));
+  return static_cast<std::size_t>(
+      std::ranges::count_if(commit->together.steps, opens) +
+      std::ranges::count_if(commit->companions, &detail::CompanionWrite::opens_lease));
 }
 
 LockStanding StandingOf(std::string name, const LeaseView& view, std::uint64_t waiting) {

@@ -314,7 +314,7 @@ struct LeaseFacts {
   }
 };
 
-// A value that a RewriteHeld has written, and no transaction since.
+// A value that a RewriteHeld or a script (token 0) has written, and no transaction since.
 struct SavedNote {
   std::string note{};
   OwnerId owner{};

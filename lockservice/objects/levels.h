@@ -16,7 +16,7 @@
 //      7       9     contenders that wait, expiry marks for keys, a reserve for the keys of locks,
 //                    and the opaque actions and queries
 //             10     the verdict in a status, and ties (paxos/session/tie.h)
-//      8             the history says who has ended another client's hold (force.h)
+//      8             force in the history (force.h), ScriptCommit, and excused keys (KeyMarks)
 //
 // A release adds at most one level of each kind.
 #pragma once

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "lockservice/objects/leases/script_commit.h"
+
 namespace lockservice {
 namespace {
 
@@ -32,8 +34,7 @@ struct AddsSomething {
     return true;
   }
   template <detail::OneOf<Release, Touch, Give, Confirm, Break, RenewLease, CloseLease, KeepHeld,
-                          FreeHeld, RetimeHeld, ContestLease, ResumeLease, LeaveHold,
-                          detail::OpaqueAction>
+                          FreeHeld, RetimeHeld, ContestLease, ResumeLease, LeaveHold>
                 NotAdding>
   bool operator()(const NotAdding& /*operation*/) const {
     return false;
@@ -68,6 +69,18 @@ struct AddsSomething {
     return std::ranges::any_of(together.steps,
                                [this](const auto& step) { return std::visit(*this, step); });
   }
+  // A release or a renewal may write a few small values too.
+  bool operator()(const detail::OpaqueAction& opaque) const {
+    constexpr std::size_t kSmallBytes = 1024;
+    const std::optional<detail::ScriptCommit> commit = ScriptCommitIn(opaque);
+    if (!commit) return false;
+    std::size_t bytes = 0;
+    for (const detail::NewNote& change : commit->notes) bytes += change.note.size();
+    for (const detail::CompanionWrite& write : commit->companions)
+      bytes += write.bytes ? write.bytes->size() : 0;
+    return (*this)(commit->together) || bytes > kSmallBytes ||
+           commit->size() == commit->companions.size();
+  }
   bool operator()(const LeaseCall& call) const { return std::visit(*this, call.action); }
   bool operator()(const Traced& traced) const { return std::visit(*this, traced.operation); }
 };
@@ -85,7 +98,8 @@ std::uint32_t detail::LevelOf(const Operation& operation) {
     level = call->action.index() > LeaseAction(FreeHeld{}).index() ? kRenewalsLevel : kLeasesLevel;
     if (NeedsKeysLevel(*call)) level = kKeysLevel;
     if (NeedsHoldersLevel(*call)) level = kHoldersLevel;
-    if (std::holds_alternative<OpaqueAction>(call->action)) level = kContendersLevel;
+    if (const auto* opaque = std::get_if<OpaqueAction>(&call->action))
+      level = IsScriptCommit(*opaque) ? kScriptsLevel : kContendersLevel;
   }
   return std::holds_alternative<Traced>(operation) ? std::max(level, kOriginsLevel) : level;
 }

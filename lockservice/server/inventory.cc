@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <concepts>
 
+#include "lockservice/objects/leases/script_commit.h"
 #include "lockservice/objects/lock_table_parts.h"
 
 namespace lockservice::detail {
@@ -80,8 +81,8 @@ std::set<LeaseId> Inventory::LeasesRenewedBy(const LeaseCall& call) const {
     }
   };
   std::visit(add, call.action);
-  if (const auto* together = std::get_if<ActTogether>(&call.action)) {
-    for (const ActTogether::Step& step : together->steps) std::visit(add, step);
+  if (const std::optional<ScriptCommit> commit = AsScriptCommit(call.action)) {
+    for (const ActTogether::Step& step : commit->together.steps) std::visit(add, step);
   }
   std::erase_if(renewed, [&](LeaseId id) {
     const auto lease = table_.leases.all().find(id);

@@ -1,6 +1,6 @@
 #include "lockservice/doors/gateway/taking.h"
 
-#include <algorithm>
+#include "lockservice/objects/leases/script_commit.h"
 
 namespace lockservice::doors {
 
@@ -22,14 +22,20 @@ std::optional<Taking> TakingOf(const LeaseCall& call) {
   if (const auto* enter = std::get_if<EnterHold>(&call.action))
     return Taking{.name = enter->claim.name, .ttl = enter->ttl, .leases = enter->notes.size()};
   if (const auto* draw = std::get_if<DrawPermits>(&call.action)) return Taking{draw->name};
-  const auto* together = std::get_if<ActTogether>(&call.action);
-  if (together == nullptr || LeasesOpenedBy(call.action) == 0) return std::nullopt;
-  Taking taking{
-      .ttl = kEndless, .leases = LeasesOpenedBy(call.action), .steps = together->steps.size()};
-  for (const ActTogether::Step& step : together->steps) {
-    const auto* open = std::get_if<OpenLease>(&step);
-    if (open != nullptr && open->ttl != kEndless)
-      taking.ttl = taking.ttl == kEndless ? open->ttl : std::min(*taking.ttl, open->ttl);
+  const auto commit = lockservice::detail::AsScriptCommit(call.action);
+  if (!commit) return std::nullopt;
+  Taking taking{.ttl = kEndless, .leases = 0, .steps = commit->size()};
+  const auto add = [&taking](std::chrono::milliseconds ttl) {
+    ++taking.leases;
+    if (ttl != kEndless && (taking.ttl == kEndless || ttl < taking.ttl)) taking.ttl = ttl;
+  };
+  for (const ActTogether::Step& step : commit->together.steps) {
+    if (const auto* open = std::get_if<OpenLease>(&step)) add(open->ttl);
+  }
+  if (taking.leases == 0) return std::nullopt;
+  // A companion with the TTL of its lock must not end before it.
+  for (const lockservice::detail::CompanionWrite& write : commit->companions) {
+    if (write.opens_lease()) add(write.ttl.value_or(kEndless));
   }
   return taking;
 }

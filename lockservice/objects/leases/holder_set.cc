@@ -148,6 +148,16 @@ bool HolderSet::HasLockToItself(const Tenant& tenant, const std::string& lock) c
          std::ranges::all_of(locks_.Look(lock).holds(), is_its);
 }
 
+bool HolderSet::Rename(const Tenant& tenant, const Holder& holder, const NewNote& change) {
+  if (by_lease_.contains(holder.session))
+    return holder.note == change.note && !IsQueued(holder.session);
+  if (change.entries == 0) return true;
+  Key key{tenant.door, tenant.user, change.name, change.note, holder.owner};
+  if (Live(key) != nullptr || locks_.WeightOf(holder.session) > 1) return false;
+  Add(std::move(key), {holder.session});
+  return true;
+}
+
 // ---- leaving --------------------------------------------------------------------------------
 
 OperationReply HolderSet::Leave(const Tenant& tenant, const LeaveHold& leave) {

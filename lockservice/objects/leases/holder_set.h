@@ -10,6 +10,7 @@
 #include <tuple>
 #include <vector>
 
+#include "lockservice/objects/leases/script_commit.h"
 #include "lockservice/objects/locks/lock_set.h"
 #include "lockservice/objects/operation.h"
 
@@ -26,6 +27,8 @@ class HolderSet {
 
   OperationReply Enter(const Tenant& tenant, const EnterHold& enter);
   OperationReply Leave(const Tenant& tenant, const LeaveHold& leave);
+  // Says whether the hold may get this note, and makes it a named holder's if that has entries.
+  bool Rename(const Tenant& tenant, const Holder& holder, const NewNote& change);
   // Before the locks hear of it. It withdraws the holder's wait.
   void OnLeaseEnd(LeaseId lease);
 

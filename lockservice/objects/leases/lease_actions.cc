@@ -6,11 +6,28 @@
 #include <utility>
 
 #include "lockservice/objects/keys/editor.h"
+#include "lockservice/objects/leases/joint_action.h"
 
 namespace lockservice::detail {
 
 std::optional<OperationReply> LeaseActions::Apply(LeaseAction& action) {
+  if (const auto* open = std::get_if<OpenLease>(&action)) {
+    if (const Claim* claim = ClaimOnACompanion(*open))
+      return locks_.Deny(Denial::kBusy, claim->name);
+  }
   return std::visit([this](auto& each) { return Do(each); }, action);
+}
+
+// To Redis' clients a companion is a key that exists.
+const Claim* LeaseActions::ClaimOnACompanion(const OpenLease& open) const {
+  if (tenant_.door != Door::kRedis || !open.take || values_ == nullptr || !values_->has_authors() ||
+      now_.levels.machine < kScriptsLevel)  // [U1]
+    return nullptr;
+  for (const Claim& claim : open.take->claims) {
+    const KeyRecord* key = values_->keys().Find(KeySpace::kFlat, claim.name);
+    if (key != nullptr && IsCompanion(*key)) return &claim;
+  }
+  return nullptr;
 }
 
 // ---- by the lease's id ----------------------------------------------------------------------
@@ -227,6 +244,8 @@ std::optional<OperationReply> LeaseActions::Do(DrawPermits& draw) {
 }
 
 std::optional<OperationReply> LeaseActions::Do(OpaqueAction& opaque) {
+  if (std::optional<ScriptCommit> commit = ScriptCommitIn(opaque); commit && values_ != nullptr)
+    return JointAction(*this, *std::move(commit)).Apply();
   const paxos::Result<UpkeepAction> action = paxos::Decode<UpkeepAction>(opaque.bytes);
   if (!action || values_ == nullptr) return LockError::kBadOperation;
   if (const auto* master = std::get_if<RedisMaster>(&*action)) {
@@ -253,48 +272,8 @@ std::optional<OperationReply> LeaseActions::Do(OpaqueAction& opaque) {
   return Leased{{}, {}, {}, {}, 1};
 }
 
-// What earlier steps free does not count.
-bool LeaseActions::HasRoomFor(const ActTogether& together) const {
-  std::size_t leases = 0;
-  std::size_t text_bytes = 0;
-  LockStore::Room room;
-  for (const ActTogether::Step& step : together.steps) {
-    const auto* open = std::get_if<OpenLease>(&step);
-    if (open == nullptr || !open->take) continue;
-    if (open->take->claims.size() > options_.locks_per_session_max) return false;
-    ++leases;
-    text_bytes += tenant_.user.size() + open->label.size();
-    room.holds += open->take->claims.size();
-    for (const Claim& claim : open->take->claims)
-      room.bytes += claim.name.size() + open->take->note.size();
-  }
-  return leases == 0 ||
-         (set_.HasRoomForLeases(tenant_, leases) &&
-          set_.text_bytes_ + text_bytes <= options_.note_bytes_max && locks_.Has(room));
-}
-
-// [S37]
 std::optional<OperationReply> LeaseActions::Do(ActTogether& together) {
-  for (const LockStanding& lock : together.expected) {
-    const std::size_t waiting =
-        locks_.Look(lock.name).queue().size() + locks_.contenders().Of(lock.name).size();
-    if (StandingOf(lock.name, set_.Answer({lock.name}), waiting) != lock)
-      return locks_.Deny(Denial::kVersionDiffers, lock.name);
-  }
-  if (now_.levels.machine >= kContendersLevel && !HasRoomFor(together))  // [U1]
-    return LockError::kTooManyLocks;
-  Leased all;
-  for (ActTogether::Step& step : together.steps) {
-    const OperationReply reply = *std::visit([&](auto& each) { return Do(each); }, step);
-    const auto* leased = std::get_if<Leased>(&reply);
-    if (leased == nullptr) break;
-    ++all.count;
-    const bool opens = std::holds_alternative<OpenLease>(step);
-    if (opens && opened_++ == 0) all.lease = leased->lease;
-    if ((opens || std::holds_alternative<RenewLease>(step)) && leased->ttl != kEndless)
-      all.ttl = all.ttl == kEndless ? leased->ttl : std::min(all.ttl, leased->ttl);
-  }
-  return all;
+  return JointAction(*this, {std::move(together)}).Apply();
 }
 
 // ---- deadlines ------------------------------------------------------------------------------

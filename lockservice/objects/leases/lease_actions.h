@@ -19,6 +19,8 @@ class LeaseActions {
   std::optional<OperationReply> Apply(LeaseAction& action);
 
  private:
+  friend class JointAction;
+
   struct Found {
     LeaseFacts* lease = nullptr;
     LockState::HoldAt hold = nullptr;
@@ -42,7 +44,7 @@ class LeaseActions {
   std::optional<OperationReply> Do(DrawPermits& draw);
   std::optional<OperationReply> Do(ActTogether& together);
   std::optional<OperationReply> Do(OpaqueAction& opaque);
-  [[nodiscard]] bool HasRoomFor(const ActTogether& together) const;
+  [[nodiscard]] const Claim* ClaimOnACompanion(const OpenLease& open) const;
 
   OperationReply Keep(const KeepHeld& keep, std::optional<paxos::CommandIndex> as_of);
   std::optional<OperationReply> TakeFor(LockRequest request);

@@ -22,8 +22,9 @@
 namespace lockservice {
 
 namespace detail {
+class JointAction;
 class LeaseActions;
-}
+}  // namespace detail
 
 class LeaseSet {
  public:
@@ -103,6 +104,7 @@ class LeaseSet {
 
  private:
   friend class detail::HolderSet;
+  friend class detail::JointAction;
   friend class detail::LeaseActions;
 
   // A call, or a lease and the index of the command that began its wait.

@@ -67,6 +67,10 @@ class LockSet {
   void Rewrite(const std::string& name, LockState::HoldAt hold, OwnerId owner, std::string note) {
     store_->Rewrite(name, hold, owner, std::move(note));
   }
+  // Sets how often the hold was entered, to at least 1.
+  void SetCount(const std::string& name, LockState::HoldAt hold, std::uint32_t count) {
+    store_->SetCount(name, hold, count);
+  }
   // As in LockStore.
   void RaiseLimit(const std::string& name, std::uint32_t limit) { store_->RaiseLimit(name, limit); }
   // The hold must stand alone, and the session must be able to take it.

@@ -74,6 +74,9 @@ class LockStore {
   void SetState(HoldRef ref, HoldState state, paxos::LogTime until = {});
   void Regrant(HoldRef ref, const Holder& holder, HoldState state, const Terms& terms);
   void Rewrite(const std::string& name, LockState::HoldAt hold, OwnerId owner, std::string note);
+  void SetCount(const std::string& name, LockState::HoldAt hold, std::uint32_t count) {
+    HoldRef{locks_.find(name), hold}.Edit().holder.count = count;
+  }
   // Of a lock whose holds all have permits, and that has no waiter.
   void RaiseLimit(const std::string& name, std::uint32_t limit);
   // To another session, under the same token.

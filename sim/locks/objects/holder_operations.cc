@@ -77,6 +77,29 @@ struct HolderDraw {
     }
     return together;
   }
+
+  lockservice::detail::ScriptCommit Script(const HolderSpec::Named& named) {
+    lockservice::detail::ScriptCommit commit;
+    if (random.Chance(1, 2)) commit.together = Together();
+    if (random.Chance(1, 2)) {
+      const auto& expected = commit.together.expected;
+      commit.notes.push_back({expected.empty() ? named.lock : expected.front().name,
+                              random.Chance(3, 4) ? named.note : Note(),
+                              static_cast<std::uint32_t>(random.Below(3))});
+    }
+    const std::set<std::string> names{random.Chance(1, 4) ? operations.Name() : "fence", "meta"};
+    for (const std::string& name : names) {
+      const KeySpec::Key* key = spec.keys().Find(lockservice::KeySpace::kFlat, name);
+      if (random.Chance(1, 2))
+        commit.versions.push_back({name, key != nullptr ? key->version : CommandIndex{}});
+      lockservice::detail::CompanionWrite write{name};
+      if (random.Chance(3, 4)) write.bytes = std::string(random.Below(20), '1');
+      if (random.Chance(2, 3))
+        write.ttl = random.Chance(1, 4) ? lockservice::kEndless : operations.Ttl();
+      if (random.Chance(2, 3)) commit.companions.push_back(write);
+    }
+    return commit;
+  }
 };
 
 }  // namespace
@@ -85,7 +108,8 @@ lockservice::LeaseCall DrawHolderCall(Random& random, const LockSpec& spec,
                                       ObjectOperations& operations) {
   HolderDraw draw{random, spec, operations};
   const HolderSpec::Named named = draw.Somebody();
-  const std::uint64_t dice = random.Below(16);
+  const std::uint64_t dice = random.Below(20);
+  if (dice >= 16) return {named.tenant, ActionFor(draw.Script(named))};
   if (dice < 8) return {named.tenant, draw.Enter(named)};
   if (dice < 12) return {named.tenant, draw.Leave(named)};
   if (dice < 14) return {named.tenant, draw.Together()};

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "lockservice/objects/leases/script_commit.h"
 #include "lockservice/objects/operation.h"
 
 namespace paxos::sim {
@@ -33,6 +34,8 @@ class HolderSpec {
   Reply Act(SessionId caller, const Tenant& tenant, const lockservice::LeaveHold& leave);
   Reply Act(SessionId caller, const Tenant& tenant, const lockservice::DrawPermits& draw);
   Reply Act(SessionId caller, const Tenant& tenant, const lockservice::ActTogether& together);
+  Reply Commit(SessionId caller, const Tenant& tenant,
+               const lockservice::detail::ScriptCommit& commit);
   void OnLeaseEnd(lockservice::LeaseId lease);
 
   [[nodiscard]] bool IsQueued(lockservice::LeaseId lease) const;
@@ -40,7 +43,12 @@ class HolderSpec {
 
  private:
   [[nodiscard]] bool HasRoomFor(const lockservice::Tenant& tenant,
-                                const lockservice::ActTogether& together) const;
+                                const lockservice::detail::ScriptCommit& commit) const;
+  [[nodiscard]] std::optional<Reply> WhyNot(const Tenant& tenant,
+                                            const lockservice::detail::ScriptCommit& commit) const;
+  bool Renote(const Tenant& tenant, const lockservice::detail::NewNote& change);
+  // `opened`: the lease for its new TTL, or 0.
+  void Store(const lockservice::detail::CompanionWrite& write, lockservice::LeaseId opened);
   Named* Find(const Tenant& tenant, const std::string& lock, const std::string& note,
               lockservice::OwnerId owner);
   Reply EnterAgain(Named& named, const lockservice::EnterHold& enter);

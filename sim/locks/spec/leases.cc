@@ -33,6 +33,11 @@ std::optional<LockSpec::Reply> LockSpec::Do(const Call& call, const lockservice:
 
 std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& tenant,
                                              const lockservice::OpenLease& open) {
+  for (const Claim& claim : open.take.value_or(lockservice::Take{}).claims) {
+    const auto saved = keys_.NoteOf(claim.name);
+    if (tenant.door == lockservice::Door::kRedis && saved && saved->token == Token{})
+      return Deny(Denial::kBusy, claim.name);
+  }
   return Open(IdOfLease(0), call, tenant, open);
 }
 
@@ -141,8 +146,10 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
   return Leased{{}, resume.lease, {}, {}, ++resumes_[resume.lease]};
 }
 
-std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& /*tenant*/,
+std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& tenant,
                                              const lockservice::detail::OpaqueAction& opaque) {
+  if (const auto commit = ScriptCommitIn(opaque); commit && now_.levels.machine >= 8)  // U1
+    return holders_.Commit(call.session, tenant, *commit);
   const auto action = Decode<lockservice::detail::UpkeepAction>(opaque.bytes);
   if (!action) return LockError::kBadOperation;
   Leased done;

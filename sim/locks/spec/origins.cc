@@ -38,8 +38,8 @@ std::string LockSpec::ForceAgainst(const Hold& hold) const {
   if (const auto* edit = std::get_if<lockservice::EditKeys>(&action);
       edit && edit->writer != LeaseId{} && tenant.door == lockservice::Door::kZooKeeper)
     is_force = edit->writer != hold.holder.session;
-  if (by.program == "(force)" || std::holds_alternative<lockservice::detail::OpaqueAction>(action))
-    is_force = true;
+  const auto* opaque = std::get_if<lockservice::detail::OpaqueAction>(&action);
+  if (by.program == "(force)" || (opaque != nullptr && !IsScriptCommit(*opaque))) is_force = true;
   return is_force ? "by force: " + (by.user.empty() ? "a client" : by.user) + " at " + by.address
                   : "";
 }

@@ -5,6 +5,7 @@
 
 #include <set>
 
+#include "lockservice/objects/leases/script_commit.h"
 #include "tests/lockservice/access/users.h"
 
 namespace lockservice::demands_test {
@@ -98,6 +99,11 @@ TEST(DemandsTest, OfActionsOnLeases) {
       {LeaveHold{"a/x"}, kTakers},
       {DrawPermits{"a/x"}, kTakers},
       {ActTogether{{{"a/x"}}, {FreeHeld{{"a/x"}}}}, kTakers},
+      {detail::ActionFor({{}, {{"a/x"}}, {{"a/x"}}, {{"a/x"}}}), kTakers},
+      {detail::ActionFor({{{}, {FreeHeld{{"b/x"}}}}}), "admin"},
+      {detail::ActionFor({.versions = {{"b/x"}}}), "admin"},
+      {detail::ActionFor({.notes = {{"b/x"}}}), "admin"},
+      {detail::ActionFor({.companions = {{"b/x"}}}), "admin"},
       {ActTogether{{{"b/x"}}, {FreeHeld{{"a/x"}}}}, "admin"},
       {ActTogether{{}, {FreeHeld{{"a/x"}}, OpenLease{.take = Take{{{"b/x"}}}}}}, "admin"},
       {KeepHeld{{"a/x"}}, kTakers},

@@ -1,0 +1,76 @@
+// What a script or transaction of the Redis door does, in one command (S37): an ActTogether, new
+// notes for its locks, and its *companions*. A companion is a value beside a lock, such as a
+// counter. It is stored as a SavedNote without a token, so other values are no Redis keys. While it
+// exists, a lone OpenLease of the Redis door cannot take the lock of its name.
+//
+// The action travels in an OpaqueAction, and needs kScriptsLevel.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "lockservice/objects/lease.h"
+#include "lockservice/objects/transaction.h"
+
+namespace lockservice::detail {
+
+inline constexpr std::uint32_t kScriptsLevel = kForceLevel;
+
+inline bool IsCompanion(const KeyRecord& key) {
+  return key.kind == KeyKind::kSavedNote && key.token == Token{};
+}
+// A script may also replace a lasting value, so that an operator can set a counter.
+inline bool MayBecomeCompanion(const KeyRecord& key) {
+  return IsCompanion(key) || (key.kind == KeyKind::kPlain && key.lease == LeaseId{});
+}
+
+// Changes the only hold of a lock, which must be in X, unbroken, and in a lease for one grant. The
+// token and the deadline stay, but it counts as a renewal, so that a LockStanding shows it.
+struct NewNote {
+  std::string name{};
+  std::string note{};  // a named holder (holder.h) must keep its own
+  // Unless 0, the hold is that of a named holder from here on, and was entered so often.
+  std::uint32_t entries = 0;
+  friend PAXOS_SERIALIZE(NewNote, name, note, entries);
+};
+
+// A companion with a TTL has a lease of its own, which ends when the companion leaves it.
+struct CompanionWrite {
+  std::string name{};
+  std::optional<std::string> bytes{};              // none: it is deleted
+  std::optional<std::chrono::milliseconds> ttl{};  // none: it stays
+  [[nodiscard]] bool opens_lease() const { return bytes && ttl.value_or(kEndless) != kEndless; }
+  friend PAXOS_SERIALIZE(CompanionWrite, name, bytes, ttl);
+};
+
+// The steps, the notes and the companions take effect in this order. The answer is that of an
+// ActTogether of all three. Nothing is done after these:
+//   Denial::kVersionDiffers  a lock or a value is not as expected
+//   Denial::kWriteLocked     a companion's name has another kind of value, or another tenant's lock
+//   Denial::kFull            there is no room for the companions
+struct ScriptCommit {
+  ActTogether together{};
+  std::vector<VersionIs> versions{};
+  std::vector<NewNote> notes{};
+  std::vector<CompanionWrite> companions{};  // sorted by name, each once
+  [[nodiscard]] std::size_t size() const {
+    return together.steps.size() + notes.size() + companions.size();
+  }
+  friend PAXOS_SERIALIZE(ScriptCommit, together, versions, notes, companions);
+};
+
+OpaqueAction ActionFor(const ScriptCommit& commit);
+// Otherwise it is an UpkeepAction (upkeep.h).
+bool IsScriptCommit(const OpaqueAction& opaque);
+// None: it is another action, or cannot be read.
+std::optional<ScriptCommit> ScriptCommitIn(const OpaqueAction& opaque);
+// This also takes an ActTogether, as a commit that has only steps.
+std::optional<ScriptCommit> AsScriptCommit(const LeaseAction& action);
+
+// kInvalidArgument, with what is wrong beside the ActTogether.
+paxos::Status ValidateBesideSteps(const ScriptCommit& commit);
+
+}  // namespace lockservice::detail
