@@ -60,9 +60,11 @@ struct KeyFeed {
   Revision revision{};
   Revision oldest{};                           // the history has every change after it
   const lockservice::detail::KeyStore& store;  // of all names, whoever may read them
+  const EventLog& events;                      // of all names too
   bool has_keys = true;                        // the log has reached kKeysLevel
   bool has_holders = true;                     // and kHoldersLevel
   bool has_contenders = true;                  // and kContendersLevel
+  bool has_scripts = true;                     // and kScriptsLevel
   lockservice::detail::RedisMaster redis_master{};
   const lockservice::detail::KeyHistory& history = store.history();
 

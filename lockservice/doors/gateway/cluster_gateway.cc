@@ -8,6 +8,7 @@
 #include "lockservice/doors/leasing/new_ttl.h"
 #include "lockservice/objects/force.h"
 #include "lockservice/objects/keys/editor.h"
+#include "lockservice/objects/leases/script_commit.h"
 #include "lockservice/objects/leases/upkeep.h"
 #include "paxos/codec/crc32c.h"
 #include "paxos/session/in_order.h"
@@ -239,10 +240,16 @@ paxos::Result<KeyPage> ClusterGateway::PeekKeys(const Caller& caller, const Read
 
 KeyFeed ClusterGateway::feed() const {
   const std::uint32_t level = server_.node().replica().learner().position().levels.machine;
-  return {
-      server_.applied(),           server_.locks().last_token(),  server_.locks().oldest_revision(),
-      server_.locks().key_store(), level >= kKeysLevel,           level >= kHoldersLevel,
-      level >= kContendersLevel,   server_.locks().redis_master()};
+  return {server_.applied(),
+          server_.locks().last_token(),
+          server_.locks().oldest_revision(),
+          server_.locks().key_store(),
+          server_.locks().events(),
+          level >= kKeysLevel,
+          level >= kHoldersLevel,
+          level >= kContendersLevel,
+          level >= lockservice::detail::kScriptsLevel,
+          server_.locks().redis_master()};
 }
 
 Pending ClusterGateway::WhenApplied(paxos::CommandIndex index, OnApplied on_applied) {

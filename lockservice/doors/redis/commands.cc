@@ -171,7 +171,9 @@ void Commands::StartInOrder(LockRequest&& request) {
 }
 
 void Commands::OnOutcome(const LockRequest& request, const LockOutcome& outcome) {
-  if (semaphores::MayMeanACounter(request, outcome)) {
+  if (outcome.meets_companion) {
+    transaction_.RunAlone(request);
+  } else if (semaphores::MayMeanACounter(request, outcome)) {
     semaphores::AddCounters(client_, request, outcome,
                             [this, &request](const LockOutcome& whole) { Answer(request, whole); });
   } else {

@@ -11,6 +11,7 @@
 #include "lockservice/doors/gateway.h"
 #include "lockservice/doors/gateway/outcomes.h"
 #include "lockservice/doors/overview.h"
+#include "lockservice/objects/leases/script_commit.h"
 #include "lockservice/objects/lock_table.h"
 #include "lockservice/server/checks.h"
 
@@ -127,9 +128,11 @@ class TableGateway final : public Gateway, public Overview {
             table.last_token(),
             table.oldest_revision(),
             table.key_store(),
+            table.events(),
             levels.machine >= kKeysLevel,
             levels.machine >= kHoldersLevel,
             levels.machine >= kContendersLevel,
+            levels.machine >= lockservice::detail::kScriptsLevel,
             table.redis_master()};
   }
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override {

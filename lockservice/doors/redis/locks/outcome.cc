@@ -56,7 +56,7 @@ void WriteLook(RespWriter out, const Caller& caller, const LockRequest& request,
       WriteValue(out, first);
       return out.Integer(left);
     case Wording::kTokenOrNil:
-      if (!holds_all) return out.Nil();
+      if (!holds_all || first.holder->token == Token{}) return out.Nil();
       return out.Integer(static_cast<std::int64_t>(first.holder->token.value()));
     case Wording::kLeastLeftOrNil:
       return holds_all ? out.Integer(std::max<std::int64_t>(left, 0)) : out.Nil();

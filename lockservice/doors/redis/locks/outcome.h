@@ -19,12 +19,18 @@ struct LockOutcome {
   std::vector<LeaseView> views{};
   paxos::LogTime log_time{};  // these two are of the latest of these reads
   paxos::CommandIndex index{};
+  bool meets_companion = false;  // so nothing was done, and the request must be rehearsed
 };
 
 // As PTTL says it.
 inline constexpr std::int64_t kHasNoTtl = -1;
 inline constexpr std::int64_t kHasNoKey = -2;
 std::int64_t MillisecondsLeft(const LeaseView& view, paxos::LogTime now);
+
+// The key is a script's value, and no lock (objects/leases/script_commit.h).
+inline bool ShowsCompanion(const LeaseView& view) {
+  return view.is_free && view.saved && view.saved->token == Token{};
+}
 
 // Values are public, so a hold of another door or user never counts.
 bool IsOfTenant(const LeaseView& view, const Caller& caller);

@@ -9,12 +9,26 @@ namespace {
 // Stands for the command that is to come. A lease that a step opens has it as its id, less the
 // step's place.
 constexpr std::uint64_t kComing = UINT64_MAX;
+constexpr LeaseId kLeaseOfCompanions{1};  // no lease has it, since a session comes first
 
 }  // namespace
 
 void Rehearsal::Add(const std::string& name, Lock lock) {
   if (const OwnGrants::Grant* own = own_.Find(name)) grants_.Add(name, "", own->lease);
   locks_.emplace(name, std::move(lock));
+}
+
+void Rehearsal::AddCompanion(const std::string& name, const SavedNote& saved,
+                             std::optional<paxos::LogTime> deadline) {
+  const LeaseFacts lease{.id = kLeaseOfCompanions,
+                         .tenant = caller_.tenant(),
+                         .deadline = deadline,
+                         .renewed = saved.version};
+  Lock& lock = locks_[name];
+  lock.view = {.lease = lease, .holder = Holder{.note = saved.note}, .is_free = false};
+  lock.occupancy = {.holds = 1};
+  lock.form = Form::kCompanion;
+  grants_.Add(name, "", lease.id);
 }
 
 std::optional<LockOutcome> Rehearsal::Play(const LockRequest& request, std::size_t bytes_max) {
@@ -121,7 +135,10 @@ std::size_t Rehearsal::Apply(const FreeHeld& free) {
     Lock& lock = locks_.at(name);
     if (lock.occupancy.mode != Mode::kExclusive) continue;
     ++freed;
-    if (OpenLease* open = OpeningOf(lock.view.lease->id)) {
+    notes_.erase(name);
+    if (std::exchange(lock.form, Form::kPlain) == Form::kCompanion) {
+      companions_[name] = {name};
+    } else if (OpenLease* open = OpeningOf(lock.view.lease->id)) {
       std::erase(open->take->claims, Claim{name});
     } else {
       steps_.emplace_back(FreeHeld{{name}, {.lease = lock.view.lease->id}});
@@ -138,6 +155,10 @@ bool Rehearsal::Apply(const KeepHeld& keep) {
   };
   if (!std::ranges::all_of(keep.names, is_alone)) return false;
   for (const std::string& name : keep.names) {
+    if (locks_.at(name).form == Form::kCompanion) {
+      KeepCompanion(name, keep);
+      continue;
+    }
     LeaseFacts& lease = *locks_.at(name).view.lease;
     const std::chrono::milliseconds ttl = keep.ttl.value_or(lease.ttl);
     if (OpenLease* open = OpeningOf(lease.id)) {
@@ -163,12 +184,52 @@ bool Rehearsal::Apply(const KeepHeld& keep) {
   return true;
 }
 
-std::vector<ActTogether::Step> Rehearsal::TakeSteps() {
+void Rehearsal::KeepCompanion(const std::string& name, const KeepHeld& keep) {
+  std::chrono::milliseconds ttl = keep.ttl.value_or(kEndless);
+  if (keep.adds) ttl += MillisecondsLeft(ViewOf(name), now_) * kMillisecond;
+  Put({name, ViewOf(name).holder.value_or(Holder{}).note, ttl});
+}
+
+bool Rehearsal::CanRewrite(const std::string& name) const {
+  const Lock& lock = locks_.at(name);
+  const std::optional<LeaseFacts>& lease = lock.view.lease;
+  if (!lease || !IsOfTenant(lock.view, caller_) || lock.view.is_broken) return false;
+  const OwnGrants::Grant* own = grants_.Find(name);
+  return lock.occupancy.mode == Mode::kExclusive && lock.occupancy.holds == 1 &&
+         (grants_.MayReach(lease->id) || (own != nullptr && own->lease == lease->id));
+}
+
+void Rehearsal::Rewrite(const lockservice::detail::NewNote& change) {
+  Lock& lock = locks_.at(change.name);
+  if (!lock.view.holder) return;
+  lock.view.holder->note = change.note;
+  lock.view.holder->count = change.entries;
+  if (change.entries > 0) lock.form = Form::kHash;
+  notes_[change.name] = change;
+}
+
+void Rehearsal::Put(lockservice::detail::CompanionWrite write) {
+  const LeaseView& before = ViewOf(write.name);
+  if (before.is_free && !write.ttl) write.ttl = kEndless;
+  std::optional<paxos::LogTime> deadline;
+  if (!write.ttl && before.lease) deadline = before.lease->deadline;
+  if (write.ttl && *write.ttl != kEndless)
+    deadline = now_ + paxos::ClockDrift{}.Lengthen(*write.ttl);
+  AddCompanion(write.name, {.note = write.bytes.value_or(""), .version = Version{kComing}},
+               deadline);
+  lockservice::detail::CompanionWrite& planned = companions_[write.name];
+  if (!write.ttl) write.ttl = planned.ttl;
+  planned = std::move(write);
+}
+
+void Rehearsal::MoveChangesTo(lockservice::detail::ScriptCommit& commit) {
   std::erase_if(steps_, [](const ActTogether::Step& step) {
     const auto* open = std::get_if<OpenLease>(&step);
     return open != nullptr && open->take->claims.empty();
   });
-  return std::move(steps_);
+  commit.together.steps = std::move(steps_);
+  for (auto& [name, change] : notes_) commit.notes.push_back(std::move(change));
+  for (auto& [name, write] : companions_) commit.companions.push_back(std::move(write));
 }
 
 }  // namespace lockservice::doors::redis

@@ -1,5 +1,6 @@
 // Plays requests on a copy of their locks, one after the other. That gives their outcomes, and the
-// steps of an ActTogether that makes them true. It decides by the same Planner as a RequestRunner.
+// ScriptCommit that makes them true. It decides by the same Planner as a RequestRunner, to which a
+// companion looks like a lock of the client's own.
 #pragma once
 
 #include <cstddef>
@@ -10,11 +11,18 @@
 #include <vector>
 
 #include "lockservice/doors/redis/locks/planner.h"
+#include "lockservice/objects/leases/script_commit.h"
 
 namespace lockservice::doors::redis {
 
 class Rehearsal {
  public:
+  enum class Form : std::uint8_t {
+    kPlain,      // it is free, or has no named holder of the client's user
+    kHash,       // it has one, as Redisson's RLock does
+    kOtherHash,  // a read-write lock or a semaphore
+    kCompanion,
+  };
   struct Lock {
     LeaseView view{};
     Occupancy occupancy{};
@@ -22,6 +30,7 @@ class Rehearsal {
     bool is_watched = false;  // so a plain SET may take it
     // Its client is taken to have compared the value, so DEL and EXPIRE need no other evidence.
     bool is_compared = is_watched;
+    Form form = Form::kPlain;
   };
 
   // `caller` and `own` must outlive it.
@@ -31,6 +40,10 @@ class Rehearsal {
   }
 
   void Add(const std::string& name, Lock lock);
+  // `deadline`: that of its lease, if it has one.
+  void AddCompanion(const std::string& name, const SavedNote& saved,
+                    std::optional<paxos::LogTime> deadline);
+  [[nodiscard]] const Lock& LockOf(const std::string& name) const { return locks_.at(name); }
   [[nodiscard]] bool Knows(const std::string& name) const { return locks_.contains(name); }
   [[nodiscard]] const LeaseView& ViewOf(const std::string& name) const {
     return locks_.at(name).view;
@@ -38,7 +51,14 @@ class Rehearsal {
   void NoteCompared(const std::string& name) { locks_.at(name).is_compared = true; }
   // All its locks must have been added. None: their values have more than `bytes_max`.
   std::optional<LockOutcome> Play(const LockRequest& request, std::size_t bytes_max);
-  std::vector<ActTogether::Step> TakeSteps();
+  void MoveChangesTo(lockservice::detail::ScriptCommit& commit);
+
+  // ---- what only scripts do
+  // Whether Rewrite can change the lock. It does not ask whether the client is the holder.
+  [[nodiscard]] bool CanRewrite(const std::string& name) const;
+  void Rewrite(const lockservice::detail::NewNote& change);
+  // The key must be free, or a companion.
+  void Put(lockservice::detail::CompanionWrite write);
 
   // The requests go on as if no lock were disputed, but disputed() still lists those that are.
   void LetDisputesPass() { lets_disputes_pass_ = true; }
@@ -54,6 +74,7 @@ class Rehearsal {
   void Apply(const OpenLease& open);
   std::size_t Apply(const FreeHeld& free);
   bool Apply(const KeepHeld& keep);
+  void KeepCompanion(const std::string& name, const KeepHeld& keep);
   // Null: the lease was there before.
   OpenLease* OpeningOf(LeaseId lease);
 
@@ -64,6 +85,8 @@ class Rehearsal {
   OwnGrants grants_;  // those of `own_` on its locks, and the new ones
   std::map<std::string, Lock> locks_;
   std::vector<ActTogether::Step> steps_;
+  std::map<std::string, lockservice::detail::NewNote> notes_;
+  std::map<std::string, lockservice::detail::CompanionWrite> companions_;
   bool lets_disputes_pass_ = false;
   std::vector<std::string> disputed_;
   std::set<std::string> touched_;

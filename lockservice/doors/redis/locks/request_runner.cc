@@ -12,6 +12,7 @@ paxos::Status RequestRunner::Start(const Caller& caller, LockRequest&& request) 
   request_ = std::move(request);
   outcome_.is_done = false;
   outcome_.freed = 0;
+  outcome_.meets_companion = false;
   outcome_.views.clear();
   outcome_.views.resize(request_.names.size());
   has_read_ = false;
@@ -88,6 +89,9 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
   outcome_.log_time = std::max(outcome_.log_time, result->log_time);
   outcome_.index = std::max(outcome_.index, result->index);
   if (--reads_left_ > 0) return;
+  outcome_.meets_companion =
+      outcome_.freed == 0 && std::ranges::any_of(outcome_.views, ShowsCompanion);
+  if (outcome_.meets_companion) return Finish();
   if (const std::optional<std::string> why = Judge()) return FinishAfterCalls(Wrong(*why));
   if (paxos::Status possible = planner().CheckLevel(); !possible.ok())
     return Finish(std::move(possible));

@@ -11,6 +11,8 @@
 namespace lockservice::doors::redis {
 namespace {
 
+using lockservice::detail::ScriptCommit;
+
 // A transaction is given up once it has had both so many attempts and so much time, or has waited
 // that long for its turn.
 constexpr int kAttemptsMin = 16;
@@ -19,14 +21,36 @@ constexpr std::size_t kAnswersBytesMax = std::size_t{4} << 20;
 
 // Who waits is nothing that a Redis client can see.
 LockStanding AsWatched(const std::string& name, const LeaseView& view) {
-  return StandingOf(name, view, 0);
+  LockStanding standing = StandingOf(name, view, 0);
+  if (view.saved && ShowsCompanion(view)) standing.renewed = view.saved->version;
+  return standing;
 }
 
-std::vector<std::string> NamesWrittenBy(const ActTogether::Step& step) {
-  if (const auto* free = std::get_if<FreeHeld>(&step)) return free->names;
-  if (const auto* retime = std::get_if<RetimeHeld>(&step)) return retime->names;
-  std::vector<std::string> names;
-  for (const Claim& claim : std::get<OpenLease>(step).take->claims) names.push_back(claim.name);
+Rehearsal::Form FormOf(const Client& client, const std::string& name, const LeaseView& view) {
+  if (!view.holder) return Rehearsal::Form::kPlain;
+  for (const NamedHolder& holder :
+       client.gateway().PeekHolders(client.steps.caller(), name, view.holder->note)) {
+    if (holder.lease != view.holder->session) continue;
+    const bool is_mutex = holder.owner == OwnerId{} && holder.holds.size() == 1 &&
+                          holder.holds.front().mode == Mode::kExclusive;
+    return is_mutex ? Rehearsal::Form::kHash : Rehearsal::Form::kOtherHash;
+  }
+  return Rehearsal::Form::kPlain;
+}
+
+std::set<std::string> NamesWrittenBy(const ScriptCommit& commit) {
+  std::set<std::string> names;
+  for (const ActTogether::Step& step : commit.together.steps) {
+    if (const auto* free = std::get_if<FreeHeld>(&step))
+      names.insert(free->names.begin(), free->names.end());
+    if (const auto* retime = std::get_if<RetimeHeld>(&step))
+      names.insert(retime->names.begin(), retime->names.end());
+    if (const auto* open = std::get_if<OpenLease>(&step); open != nullptr && open->take) {
+      for (const Claim& claim : open->take->claims) names.insert(claim.name);
+    }
+  }
+  for (const auto& change : commit.notes) names.insert(change.name);
+  for (const auto& write : commit.companions) names.insert(write.name);
   return names;
 }
 
@@ -57,7 +81,8 @@ struct Transaction::Run {
   ReadResult read{};
   bool has_waited = false;  // for its turn, so `read` is too old to commit on
   std::string answers{};
-  std::vector<ActTogether::Step> steps{};
+  ScriptCommit commit{};
+  std::size_t bytes_seen = 0;
 };
 
 void Transaction::Watch(Words words) {
@@ -169,28 +194,42 @@ void Transaction::RehearseSoon(const std::shared_ptr<Run>& run, const ReadResult
   client_.steps.Yield(run->work, [this, run, read] { Rehearse(run, read); });
 }
 
+bool Transaction::LookAt(const std::string& name, Run& run, Rehearsal& rehearsal) {
+  const std::optional<LeaseView> view = client_.steps.Peek<LeaseView>(DescribeLease{name});
+  const std::optional<Occupied> lock = view ? PeekAtLock(client_, name) : std::nullopt;
+  if (!view || !lock) return false;
+  run.bytes_seen +=
+      (view->holder ? view->holder->note.size() : 0) + (view->saved ? view->saved->note.size() : 0);
+  const auto watched = run.watched.find(name);
+  const bool is_watched = watched != run.watched.end();
+  if (run.bytes_seen > kAnswersBytesMax ||
+      (is_watched && watched->second != AsWatched(name, *view))) {
+    run.bytes_seen > kAnswersBytesMax ? client_.Refuse(TooLarge()) : client_.Out().NilArray();
+    return false;
+  }
+  run.commit.together.expected.push_back(StandingOf(name, *view, lock->waiting));
+  const KeyRecord* value = client_.gateway().feed().store.Find(KeySpace::kFlat, name);
+  if (view->is_free)
+    run.commit.versions.push_back({name, value != nullptr ? value->version : Version{}});
+  rehearsal.Add(name, {*view, lock->occupancy, lock->waiting > 0, is_watched, is_watched,
+                       FormOf(client_, name, *view)});
+  if (!view->saved || !ShowsCompanion(*view)) return true;
+  const auto timer = client_.steps.Peek<LeaseView>(DescribeLease{"", view->saved->ends_with});
+  if (timer)
+    rehearsal.AddCompanion(name, *view->saved,
+                           timer->lease ? timer->lease->deadline : std::nullopt);
+  return timer.has_value();
+}
+
 void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& read) {
   run->read = read;
   Rehearsal rehearsal(*client_.caller, client_.commons.options.del_rule, client_.grants,
                       read.log_time);
   if (!client_.gateway().disputes().refuses()) rehearsal.LetDisputesPass();
-  ActTogether together;
-  std::size_t bytes = 0;
+  run->commit = {};
+  run->bytes_seen = 0;
   const auto look_at = [&](const std::string& name) {
-    if (rehearsal.Knows(name)) return true;
-    const std::optional<LeaseView> view = client_.steps.Peek<LeaseView>(DescribeLease{name});
-    const std::optional<Occupied> lock = view ? PeekAtLock(client_, name) : std::nullopt;
-    if (!lock) return false;
-    bytes += view->holder ? view->holder->note.size() : 0;
-    const auto watched = run->watched.find(name);
-    const bool is_watched = watched != run->watched.end();
-    if (bytes > kAnswersBytesMax || (is_watched && watched->second != AsWatched(name, *view))) {
-      bytes > kAnswersBytesMax ? client_.Refuse(TooLarge()) : client_.Out().NilArray();
-      return false;
-    }
-    together.expected.push_back(StandingOf(name, *view, lock->waiting));
-    rehearsal.Add(name, {*view, lock->occupancy, lock->waiting > 0, is_watched});
-    return true;
+    return rehearsal.Knows(name) || LookAt(name, *run, rehearsal);
   };
   for (const auto& [name, standing] : run->watched) {
     if (!look_at(name)) return;
@@ -205,12 +244,11 @@ void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& re
                        answers.error().code() == paxos::ErrorCode::kOverloaded;
   if (is_slow && std::exchange(run->work, Work::kLong) == Work::kShort)
     return RehearseSoon(run, read);
-  together.steps = rehearsal.TakeSteps();
+  rehearsal.MoveChangesTo(run->commit);
   std::vector<LeaseAction> contests = ReportOnce(*run, rehearsal);
-  if (contests.empty()) return Commit(run, std::move(answers), std::move(together));
-  client_.steps.ActAll(
-      std::move(contests),
-      [this, run, answers, together](const auto& /*replies*/) { Commit(run, answers, together); });
+  if (contests.empty()) return Commit(run, std::move(answers));
+  client_.steps.ActAll(std::move(contests),
+                       [this, run, answers](const auto& /*replies*/) { Commit(run, answers); });
 }
 
 // A refused script frees none of its locks, and a refused command none of those that it names.
@@ -237,14 +275,16 @@ std::vector<LeaseAction> Transaction::ReportOnce(Run& run, const Rehearsal& rehe
   return contests;
 }
 
-void Transaction::Commit(const std::shared_ptr<Run>& run, paxos::Result<std::string> answers,
-                         ActTogether together) {
+void Transaction::Commit(const std::shared_ptr<Run>& run, paxos::Result<std::string> answers) {
   if (!client_.Has(answers)) return;
   run->answers = *std::move(answers);
-  run->steps = together.steps;
-  if (run->steps.empty()) return client_.Out().Raw(run->answers);
+  const ScriptCommit& commit = run->commit;
+  if (commit.size() == 0) return client_.Out().Raw(run->answers);
+  const bool has_scripts = client_.gateway().feed().has_scripts;  // [U1]
+  if (!has_scripts && commit.size() > commit.together.steps.size())
+    return client_.Refuse({paxos::ErrorCode::kUnavailable, std::string(kNotUpgraded)});
   if (!TakeTurn(run)) return;
-  client_.steps.Act(std::move(together),
+  client_.steps.Act(has_scripts ? LeaseAction(ActionFor(commit)) : LeaseAction(commit.together),
                     [this, run](const OperationReply& reply) { OnActed(run, reply); });
 }
 
@@ -264,10 +304,8 @@ bool Transaction::TakeTurn(const std::shared_ptr<Run>& run) {
     return false;
   }
   if (client_.turn.has_entered() || run->work == Work::kLong) return true;
-  for (const ActTogether::Step& step : run->steps) {
-    for (const std::string& name : NamesWrittenBy(step))
-      client_.turn.Enter(HolderOrder::HolderOf(name, ""), HolderOrder::Kind::kOther);
-  }
+  for (const std::string& name : NamesWrittenBy(run->commit))
+    client_.turn.Enter(HolderOrder::HolderOf(name, ""), HolderOrder::Kind::kOther);
   if (!client_.turn.waits()) return true;
   run->has_waited = true;
   client_.turn.WhenFirst([this, run, since = Now()] {
@@ -299,21 +337,21 @@ paxos::Result<std::string> Transaction::Play(const Run& run, Rehearsal& rehearsa
 void Transaction::OnActed(const std::shared_ptr<Run>& run, const OperationReply& reply) {
   client_.commons.attempt_time = Now() - run->begun;
   if (const auto* denied = std::get_if<Denied>(&reply)) {
+    if (denied->why == Denial::kFull)
+      return client_.Refuse(
+          {paxos::ErrorCode::kOverloaded, "there is no room for more values; nothing was done"});
     // Its turn does not help against the writers of a lock that it only reads.
-    const auto writes_it = [denied](const ActTogether::Step& step) {
-      return std::ranges::count(NamesWrittenBy(step), denied->name) > 0;
-    };
-    if (std::ranges::none_of(run->steps, writes_it)) client_.turn.Leave();
+    if (!NamesWrittenBy(run->commit).contains(denied->name)) client_.turn.Leave();
     return Attempt(run);
   }
   const auto* leased = std::get_if<Leased>(&reply);
   if (leased == nullptr || leased->count == 0)
     return client_.Refuse({paxos::ErrorCode::kOverloaded, "there is no room for more locks"});
-  if (leased->count < run->steps.size())
+  if (leased->count < run->commit.size())
     return client_.Refuse(
         Wrong("there was no room for more locks, so only a part was carried out"));
   std::size_t opened = 0;
-  for (const ActTogether::Step& step : run->steps) {
+  for (const ActTogether::Step& step : run->commit.together.steps) {
     if (const auto* free = std::get_if<FreeHeld>(&step)) client_.grants.Remove(free->names.front());
     const auto* open = std::get_if<OpenLease>(&step);
     if (open == nullptr) continue;

@@ -1,7 +1,6 @@
 // WATCH, MULTI and EXEC over the requests about plain locks (S37).
 //
-//   EXEC --> catch up --> look at all the locks --> rehearse the requests --> ActTogether -->
-//   answers
+//   EXEC --> catch up --> look at all the locks --> rehearse the requests --> commit --> answers
 //                ^              | a watched one has changed: nil                  | one has changed
 //                '----------------------------------------------------------------'
 //
@@ -53,13 +52,14 @@ class Transaction {
 
   void Attempt(const std::shared_ptr<Run>& run);
   void RehearseSoon(const std::shared_ptr<Run>& run, const ReadResult& read);
+  // Adds a key to the rehearsal, and to what the commit expects. False: the client is answered.
+  bool LookAt(const std::string& name, Run& run, Rehearsal& rehearsal);
   void Rehearse(const std::shared_ptr<Run>& run, const ReadResult& read);
   // Gives the answers.
   paxos::Result<std::string> Play(const Run& run, Rehearsal& rehearsal);
   // Gives the calls that record a refusal.
   std::vector<LeaseAction> ReportOnce(Run& run, const Rehearsal& rehearsal);
-  void Commit(const std::shared_ptr<Run>& run, paxos::Result<std::string> answers,
-              ActTogether together);
+  void Commit(const std::shared_ptr<Run>& run, paxos::Result<std::string> answers);
   // False: it waits for other writers, and is then rehearsed again.
   bool TakeTurn(const std::shared_ptr<Run>& run);
   [[nodiscard]] paxos::Instant Now() const { return client_.commons.context.platform.Now(); }

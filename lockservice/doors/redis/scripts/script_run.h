@@ -1,6 +1,7 @@
 // An unknown script, played on a rehearsal of its declared keys. Its commands are those of plain
-// locks. Where the door would not do what Redis does, the whole script is refused: scripts seldom
-// look at the answer of a write, and would tell their client that it holds a lock.
+// locks, and those of script_keys.h and script_hashes.h. Where the door would not do what Redis
+// does, the whole script is refused: scripts seldom look at the answer of a write, and would tell
+// their client that it holds a lock.
 #pragma once
 
 #include <string>

@@ -44,8 +44,9 @@ TEST_F(RedisLuaTest, ConvertsValuesAsRedisDoes) {
 }
 
 TEST_F(RedisLuaTest, AScriptThatStoresOtherDataOrFailsDoesNothing) {
-  ExpectRefused(kTake + "redis.pcall('hset', KEYS[1], 'a', 1)",
-                "'hset', but Quorate keeps only locks");
+  ExpectRefused(kTake + "redis.pcall('hset', KEYS[1], 'a', 1)", "a hash other than Redisson's");
+  ExpectRefused(kTake + "redis.pcall('sadd', KEYS[1], 'a')",
+                "'sadd', but Quorate keeps only locks");
   ExpectRefused(kTake + "pcall(redis.call, 'get', 'other')", "not among its KEYS");
   ExpectRefused(kTake + "error('oops')", "oops");
   ExpectRefused("redis.call('set', KEYS[1], 'v', 'EX', 9)", "without looking");

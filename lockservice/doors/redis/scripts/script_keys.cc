@@ -1,0 +1,232 @@
+#include "lockservice/doors/redis/scripts/script_keys.h"
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include "lockservice/doors/redis/scripts/lua.h"
+
+namespace lockservice::doors::redis {
+namespace {
+
+using Form = Rehearsal::Form;
+
+constexpr std::size_t kIdBytesMin = 8;
+
+bool IsAsInRedis(const LockRequest& request, const LockOutcome& outcome) {
+  const auto would_change = [&](const LeaseView& view) {
+    const bool compares = request.evidence == Evidence::kValue && request.verb != Verb::kReplace &&
+                          !request.is_plain_set();
+    return !view.is_free && (!compares || (view.holder && view.holder->note == request.value));
+  };
+  return outcome.is_done ||
+         std::cmp_equal(std::ranges::count_if(outcome.views, would_change), outcome.freed);
+}
+
+// As "ann" in "ann:2" or in "17|ann|9:30". Times, counts and the lock's own name are the same for
+// all who contend for it.
+bool IsOwnerFieldOf(std::string_view value, std::string_view word, std::string_view lock) {
+  constexpr std::size_t kSearchedBytesMax = 1024;
+  const std::size_t at = value.substr(0, kSearchedBytesMax).find(word);
+  if (at == std::string_view::npos || IntegerOf(word) || lock.find(word) != std::string_view::npos)
+    return false;
+  const auto is_border = [value](std::size_t place) {
+    return place >= value.size() || std::isalnum(static_cast<unsigned char>(value[place])) == 0;
+  };
+  return is_border(at - 1) && is_border(at + word.size());
+}
+
+paxos::Status CannotChange() {
+  return Wrong("the script would change a lock that is broken, shared, or held with another value");
+}
+
+}  // namespace
+
+paxos::Status StoresData(const std::string& what) {
+  return Wrong("the script " + what + ", but Quorate keeps only locks");
+}
+
+// ---- what the script knows ------------------------------------------------------------------
+
+paxos::Status ScriptKeys::Admit(const std::string& name, Right right) {
+  if (!rehearsal_.Knows(name)) return Wrong("the script uses a key that is not among its KEYS");
+  // In Redis the key would be free.
+  if (const LeaseView& view = LockOf(name).view;
+      freed_.contains(name) && !view.is_free && !view.holder)
+    return Wrong("the script uses a key after deleting it, but a waiter gets that lock");
+  if (right == Right::kRead) return paxos::Status::Ok();
+  if (IsBesideItsLock(name)) rehearsal_.NoteCompared(name);
+  return client_.gateway().Permit(client_.steps.caller(), right, name);
+}
+
+void ScriptKeys::NoteRead(const std::string& name) {
+  const std::optional<Holder>& holder = LockOf(name).view.holder;
+  if (!holder) return;
+  const std::string& value = holder->note;
+  const auto names_it = [&](std::string_view word) {
+    return word == value || IsOwnerFieldOf(value, word, name) ||
+           (word.size() >= kIdBytesMin && (value.starts_with(word) || value.ends_with(word)));
+  };
+  const auto word = std::ranges::find_if(call_.argv, names_it);
+  if (word != call_.argv.end()) return NoteHolder(name, *word);
+  if (std::ranges::count(call_.keys, value) > 0) NoteHolder(name, value);
+}
+
+void ScriptKeys::NoteHolder(const std::string& name, std::string_view word) {
+  rehearsal_.NoteCompared(name);
+  proofs_.emplace(name, word);
+  const std::optional<LeaseFacts>& lease = LockOf(name).view.lease;
+  if (!lease || lease->renewed == paxos::CommandIndex{}) return;
+  own_commands_.insert({FirstOfItsCommand(lease->id).value(), lease->renewed.value()});
+}
+
+// Keys that one command has taken or extended have one holder.
+bool ScriptKeys::IsBesideItsLock(const std::string& name) const {
+  const std::optional<LeaseFacts>& lease = LockOf(name).view.lease;
+  return lease && !proofs_.contains(name) &&
+         (own_commands_.contains(FirstOfItsCommand(lease->id).value()) ||
+          own_commands_.contains(lease->renewed.value()));
+}
+
+const KeyRecord* ScriptKeys::StoredValueOf(const std::string& name) const {
+  const KeyRecord* key = client_.gateway().feed().store.Find(KeySpace::kFlat, name);
+  return key != nullptr && !lockservice::detail::IsCompanion(*key) ? key : nullptr;
+}
+
+// ---- writing --------------------------------------------------------------------------------
+
+paxos::Result<LockOutcome> ScriptKeys::Play(const LockRequest& request) {
+  std::optional<LockOutcome> outcome = rehearsal_.Play(request, kLuaBlockBytesMax);
+  if (!outcome) return Wrong("the values of these keys are too large for a script");
+  if (!outcome->failure.ok()) return outcome->failure;
+  if (request.verb != Verb::kLook && !request.takes() && !IsAsInRedis(request, *outcome))
+    return CannotChange();
+  for (const std::string& name : request.names) {
+    seen_.insert(name);
+    if (!request.frees() || LockOf(name).view.holder) continue;
+    freed_.insert(name);
+    set_.erase(name);
+  }
+  return *std::move(outcome);
+}
+
+paxos::Status ScriptKeys::Do(LockRequest request, const std::string& name) {
+  request.names = {name};
+  const paxos::Result<LockOutcome> outcome = Play(request);
+  if (!outcome.has_value()) return outcome.error();
+  return outcome->is_done ? paxos::Status::Ok() : CannotChange();
+}
+
+paxos::Status ScriptKeys::Delete(const std::string& name) {
+  return Do({Verb::kFree, Wording::kFreedCount, Evidence::kConnection}, name);
+}
+
+paxos::Status ScriptKeys::Set(const std::string& name, const std::string& value, Ttl ttl) {
+  if (!LockOf(name).view.is_free) return Overwrite(name, value, ttl);
+  if (!seen_.contains(name)) return Create(name, value, ttl);
+  set_.insert(name);
+  return Do({.verb = Verb::kTry, .value = value, .ttl = ttl.value_or(kEndless)}, name);
+}
+
+// The script has found the key free, and would overwrite a value that it has never seen.
+paxos::Status ScriptKeys::Create(const std::string& name, const std::string& value, Ttl ttl) {
+  if (StoredValueOf(name) != nullptr)
+    return Wrong("the script writes a key that has a value of another door");
+  has_created_ = true;
+  rehearsal_.Put({name, value, ttl});
+  return paxos::Status::Ok();
+}
+
+paxos::Status ScriptKeys::Overwrite(const std::string& name, const std::string& value, Ttl ttl) {
+  const Rehearsal::Lock& lock = LockOf(name);
+  if (lock.form == Form::kCompanion) {
+    rehearsal_.Put({name, value, ttl});
+    return paxos::Status::Ok();
+  }
+  if (!lock.view.holder || !lock.view.lease || lock.form != Form::kPlain ||
+      !rehearsal_.CanRewrite(name))
+    return CannotChange();
+  // A lock without a TTL has its end in its value, which a successor reads and then compares.
+  const bool has_ttl = lock.view.lease->deadline.has_value();
+  const auto proof = proofs_.find(name);
+  const bool is_named =
+      proof != proofs_.end() && ((has_ttl && proof->second == lock.view.holder->note) ||
+                                 value.find(proof->second) != std::string::npos);
+  const bool is_new = lock.view.holder->token == Token{};
+  if (is_named || is_new || IsBesideItsLock(name)) {
+    rehearsal_.Rewrite({name, value});
+    return ttl ? Do({.verb = Verb::kKeep, .value = value, .ttl = *ttl}, name) : paxos::Status::Ok();
+  }
+  if (has_ttl && proof == proofs_.end())
+    return Wrong(
+        "the script changes the value of a lock that has a TTL, which only its holder may do: read "
+        "the value first, and pass it or its owner's id as an argument");
+  if (has_ttl && !ttl)
+    return Wrong("the script gives a lock to another holder, which needs a new TTL");
+  return Do(
+      {.verb = Verb::kReplace, .value = value, .ttl = ttl.value_or(kEndless), .replaces_any = true},
+      name);
+}
+
+paxos::Result<std::int64_t> ScriptKeys::Add(const std::string& name, std::int64_t amount) {
+  const LeaseView& view = LockOf(name).view;
+  const KeyRecord* stored = view.is_free && !freed_.contains(name) ? StoredValueOf(name) : nullptr;
+  if (stored != nullptr && lockservice::detail::MayBecomeCompanion(*stored))
+    rehearsal_.Put({name, stored->bytes});
+  std::optional<std::int64_t> sum = view.holder ? IntegerOf(view.holder->note) : 0;
+  if (!sum || __builtin_add_overflow(*sum, amount, &*sum))
+    return Wrong("value is not an integer or out of range");
+  const std::string value = std::to_string(*sum);
+  const paxos::Status written = view.is_free ? Create(name, value, {}) : Overwrite(name, value, {});
+  if (!written.ok()) return written;
+  return *sum;
+}
+
+paxos::Status ScriptKeys::SetEntries(const std::string& name, const std::string& holder,
+                                     std::int64_t entries) {
+  const Rehearsal::Lock& lock = LockOf(name);
+  const auto is_in_field = [&holder](std::string_view word) {
+    return word == holder || (word.size() >= kIdBytesMin && holder.find(word) != std::string::npos);
+  };
+  const bool takes =
+      lock.view.is_free && seen_.contains(name) && entries == 1 &&
+      holder.size() <= kHolderNoteBytesMax &&
+      (std::ranges::any_of(call_.argv, is_in_field) || std::ranges::count(call_.keys, holder) > 0);
+  const bool holds =
+      lock.form == Form::kHash && lock.view.holder && lock.view.holder->note == holder;
+  if ((!takes && !holds) || entries < 0 || entries > kReentryMax)
+    return StoresData(
+        "writes a hash other than Redisson's, whose one field counts the entries of its holder");
+  if (takes) {
+    if (paxos::Status taken = Set(name, holder, {}); !taken.ok()) return taken;
+  }
+  // The holder of a broken lock may still release it.
+  if (entries > 0 && !rehearsal_.CanRewrite(name)) return CannotChange();
+  NoteHolder(name, holder);
+  rehearsal_.Rewrite({name, holder, static_cast<std::uint32_t>(entries)});
+  return paxos::Status::Ok();
+}
+
+paxos::Status ScriptKeys::End() {
+  for (const std::string& name : std::exchange(set_, {})) {
+    const Rehearsal::Lock lock = LockOf(name);
+    if (!lock.view.holder || !lock.view.lease || lock.view.lease->deadline) continue;
+    if (lock.form == Form::kHash) return StoresData("writes a hash without a TTL");
+    paxos::Status stored = Delete(name);
+    if (stored.ok()) stored = Create(name, lock.view.holder->note, kEndless);
+    if (!stored.ok()) return stored;
+  }
+  bool has_lock = false;
+  for (const std::string& name : seen_) {
+    const Rehearsal::Lock& lock = LockOf(name);
+    if (lock.form == Form::kHash && lock.view.holder && lock.view.holder->count == 0)
+      return StoresData("leaves a hash whose holder has no entry");
+    has_lock = has_lock || lock.form != Form::kCompanion;
+  }
+  if (has_lock || !has_created_) return paxos::Status::Ok();
+  return StoresData(
+      "uses no lock, and makes a key by INCR, without looking whether it is free, or without NX "
+      "and without a TTL");
+}
+
+}  // namespace lockservice::doors::redis

@@ -1,0 +1,172 @@
+// What scripts keep beside a lock and in it: new values, companions, and Redisson's hash.
+#include "tests/lockservice/doors/redis/door_fixture.h"
+
+namespace lockservice::doors::redis::script_keys_test {
+namespace {
+
+using namespace std::chrono_literals;
+
+const std::string kTake = "if not r('set', 'k', me, 'nx', 'px', 9000) then return 0 end ";
+const std::string kCount = kTake + "return r('incr', 'c')";
+const std::string kEnter =
+    "if r('exists', 'k') == 1 and r('hexists', 'k', me) == 0 then return 0 end "
+    "local n = r('hincrby', 'k', me, 1) r('pexpire', 'k', 9000) return n";
+const std::string kLeave =
+    "if r('hexists', 'k', me) == 0 then return nil end "
+    "local n = r('hincrby', 'k', me, -1) if n == 0 then r('del', 'k') end return n";
+
+class RedisScriptKeysTest : public DoorFixture {
+ protected:
+  std::string Eval(const std::string& script, const std::string& me = "ann") {
+    return ann_.AskWords(
+        {"EVAL", "local r, me = redis.call, ARGV[1] " + script, "2", "k", "c", me});
+  }
+  [[nodiscard]] Holder HolderOf(const std::string& name) const {
+    return ViewOf(name).holder.value_or(Holder{});
+  }
+  [[nodiscard]] std::string ValueOf(const std::string& name) const {
+    return std::get<ValueView>(table_.table.Answer(GetValue{name})).bytes;
+  }
+};
+
+TEST_F(RedisScriptKeysTest, TheHolderRewritesItsLockUnderTheSameToken) {
+  bob_.Ask("SET k ann:1 NX PX 9000");
+  const Token token = HolderOf("k").token;
+  EXPECT_EQ(Eval("r('get', 'k') return r('set', 'k', me .. ':2', 'keepttl')"), kOk);
+  EXPECT_EQ(Eval("r('get', 'k') return r('set', 'k', 'done', 'xx', 'px', 500)", "ann:2"), kOk);
+  EXPECT_EQ(HolderOf("k").note, "done");
+  EXPECT_EQ(HolderOf("k").token, token);
+  Advance(1s);
+  EXPECT_TRUE(IsFree("k"));
+}
+
+TEST_F(RedisScriptKeysTest, NobodyElseRewritesALockThatHasATtl) {
+  ann_.Ask("SET k anna:k:9000 NX PX 9000");
+  for (const char* me : {"ann", "k", "9000", ""})
+    EXPECT_EQ(CodeOf(Eval("r('get', 'k') r('set', 'k', me, 'px', 9000)", me)), "-ERR") << me;
+  ann_.Ask("AUTH of-eve");
+  EXPECT_EQ(CodeOf(Eval("r('get', 'k') r('set', 'k', me, 'keepttl')", "anna")), "-ERR");
+  EXPECT_EQ(HolderOf("k").note, "anna:k:9000");
+}
+
+TEST_F(RedisScriptKeysTest, ATakeoverGetsANewToken) {
+  bob_.Ask("SETNX k 1700");
+  const Token first = HolderOf("k").token;
+  EXPECT_EQ(
+      Eval("if r('get', 'k') == me then return r('set', 'k', 'bob|1', 'px', 9000) end", "1700"),
+      kOk);
+  const Token second = HolderOf("k").token;
+  EXPECT_GT(second, first);
+  EXPECT_EQ(Eval("r('get', 'k') return r('set', 'k', 'cleo|1', 'px', 9000)", "bob"), kOk);
+  EXPECT_GT(HolderOf("k").token, second);
+}
+
+TEST_F(RedisScriptKeysTest, AWatchNoticesANewValueAndANewCount) {
+  Eval(kCount);
+  for (const std::string key : {"k", "c"}) {
+    bob_.Ask("WATCH " + key + "\r\nMULTI");
+    Eval("r('set', 'k', r('get', 'k') .. '+', 'keepttl') r('incr', 'c')");
+    EXPECT_EQ(bob_.Ask("EXEC"), "*-1\r\n");
+  }
+}
+
+TEST_F(RedisScriptKeysTest, ACounterIsAValueThatOutlivesItsLockAndThatAnOperatorCanRaise) {
+  EXPECT_EQ(Eval(kCount), kOne);
+  EXPECT_EQ(table_.counted.calls, 1U);
+  EXPECT_TRUE(IsFree("c"));
+  Advance(10s);
+  EXPECT_EQ(Eval(kCount), ":2\r\n");
+  Advance(10s);
+  table_.Native(Transact{.writes = {AddToValue{"c", 100}}});
+  EXPECT_EQ(Eval(kCount), ":103\r\n");
+}
+
+TEST_F(RedisScriptKeysTest, RunsAgainIfAValueChangesBeforeItsCommit) {
+  gateway_.before_call = [&] { table_.Native(Transact{.writes = {PutValue{"c", "7"}}}); };
+  EXPECT_EQ(Eval(kCount), ":8\r\n");
+}
+
+TEST_F(RedisScriptKeysTest, PlainCommandsSeeACompanion) {
+  Eval(kTake + "r('set', 'c', 'v', 'ex', 9)");
+  EXPECT_EQ(bob_.Ask("GET c"), "$1\r\nv\r\n");
+  EXPECT_EQ(bob_.Ask("SET c w NX"), kNil);
+  EXPECT_EQ(bob_.Ask("FENCE c v"), kNil);
+  EXPECT_EQ(bob_.Ask("EXPIRE c 20\r\nTTL c"), ":1\r\n:19\r\n");
+  EXPECT_EQ(bob_.Ask("DEL k c"), ":2\r\n");
+  EXPECT_EQ(table_.table.lease_count() + table_.table.value_count(), 0U);
+}
+
+TEST_F(RedisScriptKeysTest, ACompanionKeepsItsTtlOverAnIncrement) {
+  Eval(kTake + "r('setex', 'c', 3, 1) r('incr', 'c')");
+  Advance(2s);
+  EXPECT_EQ(Eval("return r('decrby', 'c', 5)"), ":-3\r\n");
+  Advance(2s);
+  EXPECT_EQ(bob_.Ask("EXISTS c"), kZero);
+}
+
+TEST_F(RedisScriptKeysTest, AKeyThatWasReadIsALockOnlyWithATtl) {
+  Eval(kTake + "r('set', 'c', (r('get', 'c') or 0) + 1)");
+  EXPECT_EQ(ValueOf("c"), "1");
+  bob_.Ask("DEL k c");
+  Eval(kTake + "r('get', 'c') r('set', 'c', 1, 'px', 9000)");
+  EXPECT_EQ(CodeOf(Eval("r('get', 'k') return r('incr', 'c')", "bob")), "-ERR");
+  EXPECT_EQ(Eval("r('get', 'k') return r('incr', 'c')"), ":2\r\n");
+  EXPECT_EQ(HolderOf("c").note, "2");
+}
+
+TEST_F(RedisScriptKeysTest, AValueOfAnotherDoorIsNeitherInTheWayOfALockNorOverwritten) {
+  table_.Native(Transact{.writes = {PutValue{"k", "theirs"}, PutValue{"c", "theirs"}}});
+  EXPECT_EQ(CodeOf(Eval(kTake + "r('set', 'c', 1)")), "-ERR");
+  EXPECT_EQ(CodeOf(Eval(kCount)), "-ERR");
+  EXPECT_EQ(Eval(kTake + "return r('del', 'k', 'c')"), kOne);
+  EXPECT_EQ(ValueOf("k") + ValueOf("c"), "theirstheirs");
+}
+
+TEST_F(RedisScriptKeysTest, NothingIsDoneWithoutRoomOrBeforeTheUpgrade) {
+  table_.levels.machine = kContendersLevel;
+  EXPECT_EQ(CodeOf(Eval(kCount)), "-LOADING");
+  table_.levels.machine = kLockTableLevel;
+  LockTable small({.value_bytes_max = 1});
+  table_.table.Swap(small);
+  EXPECT_EQ(CodeOf(Eval(kCount)), "-TRYAGAIN");
+  EXPECT_TRUE(IsFree("k"));
+}
+
+TEST_F(RedisScriptKeysTest, AHashCountsTheEntriesOfOneHolder) {
+  EXPECT_EQ(Eval(kEnter), kOne);
+  EXPECT_EQ(Eval(kEnter), ":2\r\n");
+  EXPECT_EQ(Eval(kEnter, "bob"), kZero);
+  EXPECT_EQ(Eval(kLeave, "bob"), kNil);
+  EXPECT_EQ(bob_.Ask("HGET k ann"), "$1\r\n2\r\n");
+  EXPECT_EQ(Eval("return r('hgetall', 'k')"), "*2\r\n$3\r\nann\r\n$1\r\n2\r\n");
+  EXPECT_EQ(Eval(kLeave), kOne);
+  EXPECT_EQ(Eval(kLeave), kZero);
+  EXPECT_TRUE(IsFree("k"));
+}
+
+TEST_F(RedisScriptKeysTest, ReleasesADisputedLockThatRedissonsScriptHasTaken) {
+  bob_.Ask("SET k late NX PX 10");
+  Advance(1s);
+  table_.Native(LeaseCall{{Door::kRedis}, EnterHold{{"k"}, {}, {"ann"}, 9s}});
+  EXPECT_EQ(Eval(kLeave), kZero);
+  EXPECT_TRUE(IsFree("k"));
+}
+
+TEST_F(RedisScriptKeysTest, AnotherDoorsHolderIsNoFieldOfTheHash) {
+  table_.Native(Take{.claims = {{"k"}}, .note = "ann"});
+  EXPECT_EQ(Eval(kEnter), kZero);
+  EXPECT_EQ(Eval("return r('hlen', 'k')"), kOne);
+}
+
+TEST_F(RedisScriptKeysTest, OtherHashesAreRefused) {
+  for (const std::string write :
+       {"r('hset', 'k', 'owner', me)", "r('hset', 'k', 'count', 1)",
+        "r('hset', 'k', me, 1, 'b', 1)", "r('hset', 'k', me, 1) r('hset', 'k', 'b', 1)",
+        "r('hset', 'k', me, 1) r('hset', 'k', me, 0)"}) {
+    EXPECT_EQ(CodeOf(Eval("r('exists', 'k') " + write + " r('expire', 'k', 9)")), "-ERR") << write;
+    EXPECT_TRUE(IsFree("k"));
+  }
+}
+
+}  // namespace
+}  // namespace lockservice::doors::redis::script_keys_test
