@@ -18,6 +18,7 @@
 #include "lockservice/access/caller.h"
 #include "lockservice/doors/kit/budget.h"
 #include "lockservice/doors/kit/disputes.h"
+#include "lockservice/doors/leasing/hold_ends.h"
 #include "lockservice/objects/keys/key_store.h"
 #include "lockservice/objects/leases/upkeep.h"
 #include "lockservice/protocol.h"
@@ -150,6 +151,10 @@ class Gateway {
   virtual Pending Yield(const Caller& caller, Work work, std::function<void()> then) = 0;
   [[nodiscard]] Budgets& budgets() { return budgets_; }
   [[nodiscard]] Disputes& disputes() { return disputes_; }
+  // The door must have asked whether the caller may read `lock`.
+  [[nodiscard]] leasing::HoldEnds::Last LastEndsOf(const std::string& lock) {
+    return hold_ends_.Of(feed(), lock);
+  }
 
   // For the metrics: the door has denied a try after a read, without a Call.
   virtual void CountBusy(Door /*door*/) {}
@@ -170,6 +175,7 @@ class Gateway {
  private:
   Budgets budgets_;
   Disputes disputes_;
+  leasing::HoldEnds hold_ends_;
 };
 
 inline Pending::~Pending() {

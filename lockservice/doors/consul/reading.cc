@@ -46,7 +46,8 @@ paxos::CommandIndex IndexOf(const Call& call, const KeySpan& span, paxos::Comman
 // What is shown of a lock that has no key, or is lost, can change without a write.
 paxos::CommandIndex IndexOf(const Call& call, const KeyLook& look, paxos::CommandIndex known) {
   if (look.IsLost() || (look.IsHeld() && !look.HasClaim())) return call.feed().applied;
-  return look.entry ? look.entry->modify_index : IndexOf(call, KeySpan{look.name}, known);
+  return std::max(call.gateway().LastEndsOf(look.name).any,
+                  look.entry ? look.entry->modify_index : IndexOf(call, KeySpan{look.name}, known));
 }
 
 void ShowEntry(const Call& call, const std::optional<Entry>& entry, paxos::CommandIndex index) {
@@ -125,6 +126,9 @@ void ShowPrefixNow(const Call& call, const std::string& prefix) {
   if (!page.has_value()) return call.Fail(page.error());
   const auto listing = std::make_shared<PrefixListing>(
       PrefixListing{IndexOf(call, KeySpan::OfPrefix(prefix), IndexAsked(call))});
+  // A server with a shorter history may have given the client a later index for the same state.
+  if (IndexAsked(call) <= call.feed().applied)
+    listing->index = std::max(listing->index, IndexAsked(call));
   listing->entries.reserve(page->keys.size());
   for (KeyRecord& key : page->keys) {
     if (auto entry = EntryOf(call, std::move(key))) listing->entries.push_back(*std::move(entry));

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "lockservice/objects/leases/script_commit.h"
+
 namespace lockservice::doors::etcd {
 namespace {
 
@@ -39,10 +41,13 @@ KeyRecord HoldAsKey(const std::string& key, const KeyLook& look) {
 
 }  // namespace
 
-bool KeyLook::IsLeftOver() const {
-  return stored && !stored->tie &&
-         (stored->kind == KeyKind::kOutlivesLease || stored->kind == KeyKind::kSavedNote);
+// A try deletes such a key, which it must not do to a script's counter.
+bool IsLeftOver(const KeyRecord& key) {
+  return !key.tie && !lockservice::detail::IsCompanion(key) &&
+         (key.kind == KeyKind::kOutlivesLease || key.kind == KeyKind::kSavedNote);
 }
+
+bool KeyLook::IsLeftOver() const { return stored && etcd::IsLeftOver(*stored); }
 
 const KeyRecord* KeyLook::shown() const {
   if (hold) return IsLost() ? nullptr : &*hold;

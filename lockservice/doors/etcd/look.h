@@ -15,6 +15,9 @@
 
 namespace lockservice::doors::etcd {
 
+// It is what a Consul client has left of its lock, or a note that a Redis client has saved.
+bool IsLeftOver(const KeyRecord& key);
+
 struct KeyLook {
   std::optional<KeyRecord> stored{};
   std::string lock{};  // that the key stands for; an owner key is not named as its lock is

@@ -1,13 +1,16 @@
 // The stream of watches. Each watcher has a place in this server's history of keys, and reads on
 // from there when the client has taken what was sent. So a slow client costs no memory, and is told
 // "compacted" if it falls behind the history.
+//
+// A read of one key shows another door's holder (look.h), so a watch of one key tells of its end.
+// That DELETE has no revision of its own, and repeats the one before it.
 #include <algorithm>
 #include <deque>
 #include <map>
 #include <set>
 #include <utility>
 
-#include "lockservice/doors/etcd/call.h"
+#include "lockservice/doors/etcd/look.h"
 
 namespace lockservice::doors::etcd {
 namespace {
@@ -45,6 +48,10 @@ class Watches {
     KeySpan span{};
     Revision seen{};                        // it has been told all up to here
     leasing::KeyFollower::Ticket ticket{};  // unless it is due
+    // ---- for the holders that have no key
+    Revision start = seen;
+    paxos::CommandIndex told{};  // the last end that it has been told of, or need not know
+    bool is_pausing = false;
   };
 
   // This server has caught up since the first `fresh` of them came.
@@ -72,9 +79,27 @@ class Watches {
     watchers_[id] = {
         asked, span,
         asked.start_revision > 0 ? RevisionOf(asked.start_revision - 1) : call_.feed().revision};
+    if (asked.start_revision > 0) {
+      PauseIfRepeated(id);
+    } else {
+      watchers_[id].start = {};
+      watchers_[id].told = call_.feed().applied;
+    }
     share_.Resize(watchers_.size());
     call_.Stream(WatchResponse{call_.Head(), id, true});
     MakeDue(id);
+  }
+
+  // Until the next revision is drawn, a client that watches again after such a DELETE looks like
+  // one that has missed it. It is told again, but must not spin.
+  void PauseIfRepeated(std::int64_t id) {
+    constexpr std::chrono::milliseconds kPause{250};
+    Watcher& watcher = watchers_.at(id);
+    if (watcher.start < call_.feed().revision || !UntoldEndOf(watcher)) return;
+    watcher.is_pausing = true;
+    call_.exchange().After(kPause, [this, id] {
+      if (watchers_.contains(id) && std::exchange(watchers_.at(id).is_pausing, false)) MakeDue(id);
+    });
   }
 
   [[nodiscard]] std::string WhyNot(const WatchCreation& asked, const KeySpan& span) const {
@@ -134,24 +159,48 @@ class Watches {
     WatchResponse response{.watch_id = id};
     std::size_t work = 0;
     bool has_more = false;
+    std::optional<paxos::CommandIndex> end = UntoldEndOf(watcher);
     for (const lockservice::detail::KeyEvent& event : feed.history.ForWatchers(watcher.seen)) {
       has_more = work >= kWorkOfATurn && event.revision != watcher.seen;
       if (has_more) break;
+      if (end && event.version >= *end && event.key().space == KeySpace::kFlat &&
+          event.key().name == watcher.span.first)
+        TellOfEnd(*std::exchange(end, {}), event.before.get(), watcher, response);
       watcher.seen = event.revision;
       work += kWorkOfALook;
       if (!Concerns(watcher, event)) continue;
       if (event.lacks_values && (event.after || watcher.asked.prev_kv))
         return CancelAsCompacted(id, work);
-      response.events.push_back(EventOf(event, watcher.asked.prev_kv));
+      response.events.push_back(EventOf(event, watcher));
       work += event.key().weight() + (event.before ? event.before->weight() : 0);
     }
     if (!has_more) watcher.seen = std::max(watcher.seen, feed.revision);
+    if (end && !has_more && !watcher.is_pausing)
+      TellOfEnd(*end, feed.store.Find(KeySpace::kFlat, watcher.span.first), watcher, response);
     if (!response.events.empty()) {
       response.header = call_.Head(watcher.seen);
       call_.Stream(response);
     }
     has_more ? static_cast<void>(due_.insert(id)) : Await(id, watcher);
     return work;
+  }
+
+  [[nodiscard]] std::optional<paxos::CommandIndex> UntoldEndOf(const Watcher& watcher) const {
+    if (watcher.span.end || std::ranges::count(watcher.asked.filters, WatchFilter::kNoDelete) > 0)
+      return std::nullopt;
+    const leasing::HoldEnds::Last last = call_.gateway().LastEndsOf(watcher.span.first);
+    if (last.keyless <= watcher.told || last.revision < watcher.start) return std::nullopt;
+    return last.keyless;
+  }
+
+  // `stored`: the key at that time. If reads have shown that, they have not shown the holder.
+  static void TellOfEnd(paxos::CommandIndex end, const KeyRecord* stored, Watcher& watcher,
+                        WatchResponse& response) {
+    watcher.told = end;
+    if (stored != nullptr && !IsLeftOver(*stored)) return;
+    response.events.push_back(
+        {EventType::kDelete, {watcher.span.first, 0, NumberOf(watcher.seen)}});
+    if (watcher.asked.prev_kv) response.events.back().prev_kv = response.events.back().kv;
   }
 
   // The client reads anew, which it can from `oldest` on. Returns `work`.
@@ -180,17 +229,23 @@ class Watches {
     return key.has_value() && *key && (*key)->modified <= watcher.seen;
   }
 
+  // To a watcher of one key, a Consul lock that leaves its key behind is deleted.
+  static bool IsPut(const Watcher& watcher, const lockservice::detail::KeyEvent& event) {
+    return event.after &&
+           (watcher.span.end || !event.before || !event.before->tie || !IsLeftOver(*event.after));
+  }
+
   static bool Concerns(const Watcher& watcher, const lockservice::detail::KeyEvent& event) {
-    const WatchFilter filter = event.after ? WatchFilter::kNoPut : WatchFilter::kNoDelete;
+    const WatchFilter filter = IsPut(watcher, event) ? WatchFilter::kNoPut : WatchFilter::kNoDelete;
     return event.key().space == KeySpace::kFlat && watcher.span.Contains(event.key().name) &&
            std::ranges::count(watcher.asked.filters, filter) == 0;
   }
 
   [[nodiscard]] WatchEvent EventOf(const lockservice::detail::KeyEvent& event,
-                                   bool with_former) const {
+                                   const Watcher& watcher) const {
     WatchEvent shown{EventType::kDelete, {event.key().name, 0, NumberOf(event.revision)}};
-    if (event.after) shown = {EventType::kPut, call_.Show(*event.after)};
-    if (event.before && with_former) shown.prev_kv = call_.Show(*event.before);
+    if (IsPut(watcher, event)) shown = {EventType::kPut, call_.Show(*event.after)};
+    if (event.before && watcher.asked.prev_kv) shown.prev_kv = call_.Show(*event.before);
     return shown;
   }
 

@@ -8,6 +8,7 @@ KeyFollower::Ticket KeyFollower::When(Gateway& gateway, KeySpan span, OnChange o
   gateway_ = &gateway;
   if (!pending_) {
     seen_ = gateway.feed().revision;
+    heard_ = gateway.feed().events.newest();
     Await();
   }
   by_prefix_.emplace(span.prefix(), ++last_id_);
@@ -38,13 +39,29 @@ void KeyFollower::Look() {
   if (!pending_) return;
   const KeyFeed feed = gateway_->feed();
   const Revision after = std::exchange(seen_, feed.revision);
-  if (after < feed.oldest_for_watchers()) return WakeAll(after);
+  const EventPosition heard = std::exchange(heard_, feed.events.newest());
+  if (after < feed.oldest_for_watchers() || heard < feed.events.forgotten()) return WakeAll(after);
   Due due;
   misses_ = 0;
   for (const lockservice::detail::KeyEvent& event : feed.history.ForWatchers(after)) {
     if (event.key().space == KeySpace::kFlat) FindDue(event, due);
   }
+  if (heard < heard_) FindDueForLocks(feed, heard, due);
   Wake(due);
+}
+
+// Those whose keys have changed are no longer listed.
+void KeyFollower::FindDueForLocks(const KeyFeed& feed, EventPosition after, Due& due) {
+  feed.events.NamesAfter(after, [&](std::string_view name) {
+    if (!lengths_.contains(name.size())) return;
+    auto at = by_prefix_.lower_bound({std::string(name), 0});
+    while (at != by_prefix_.end() && at->first == name) {
+      const std::uint64_t id = (at++)->second;
+      if (waiters_.at(id).span.end) continue;
+      Unlist(id, waiters_.at(id).span);
+      due.emplace(id, feed.revision);
+    }
+  });
 }
 
 // A span can share the key's prefix without containing the key. After many such misses it is woken

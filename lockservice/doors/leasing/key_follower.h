@@ -1,5 +1,6 @@
 // Wakes those who wait for a change of flat keys at this server. It reads each event once, so the
-// cost of a write does not grow with the number of watchers of other keys.
+// cost of a write does not grow with the number of watchers of other keys. Whoever waits for a
+// single key is also woken by the events of the lock with that name (hold_ends.h).
 #pragma once
 
 #include <cstddef>
@@ -44,6 +45,7 @@ class KeyFollower {
   void Withdraw(std::uint64_t id);
   void Unlist(std::uint64_t id, const KeySpan& span);
   void FindDue(const lockservice::detail::KeyEvent& event, Due& due);
+  void FindDueForLocks(const KeyFeed& feed, EventPosition after, Due& due);
   void WakeAll(const paxos::Result<Revision>& outcome);
   void Wake(const Due& due);
 
@@ -53,6 +55,7 @@ class KeyFollower {
   std::map<std::size_t, std::size_t> lengths_;                 // of the prefixes, and how many
   std::uint64_t last_id_ = 0;
   Revision seen_{};
+  EventPosition heard_{};
   std::size_t misses_ = 0;          // in this Look
   std::optional<Pending> pending_;  // while somebody waits
 };

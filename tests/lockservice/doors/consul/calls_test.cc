@@ -545,4 +545,15 @@ TEST_F(ConsulDoorTest, AKeyThatARefusedHolderLeavesBehindDisputesNothing) {
   EXPECT_EQ(Delete("a").body, "true");
 }
 
+TEST_F(ConsulDoorTest, TheIndexRisesWhenAnotherDoorsHolderLeaves) {
+  const std::string session = Holder();
+  gateway_.Native(Take{{Claim{"a"}}});
+  Put("a?release=" + session);
+  const std::string held = IndexOf(Get());
+  gateway_.Native(Give{{Claim{"a"}}, {}, ViewOf("a").holder.value().token});
+  EXPECT_GT(std::stoi(IndexOf(Get())), std::stoi(held));
+  EXPECT_EQ(Get("a?wait=15s&index=" + held).status, 200);
+  EXPECT_FALSE(Watch().response);
+}
+
 }  // namespace lockservice::doors::consul::calls_test
