@@ -1,11 +1,30 @@
 #include "lockservice/doors/etcd/contender.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace lockservice::doors::etcd {
+namespace {
+
+EditKeys GivingWayTo(const KeyRecord* rival, const KeyRecord& own) {
+  const auto is_there = [](const KeyRecord& key) {
+    return CompareKeys{{key.name}, KeyField::kCreated, Relation::kEqual, key.created.value()};
+  };
+  return {.steps = {is_there(*rival), is_there(own), DeleteKeys{{own.name}}}};
+}
+
+}  // namespace
 
 Contender::Contender(const Call& call, LockRequest request, std::string note, Then<Outcome> then)
     : call_(call), request_(std::move(request)), note_(std::move(note)), then_(std::move(then)) {}
+
+Contender::~Contender() {
+  const KeyRecord* own = keeper_ ? OwnKey() : nullptr;
+  const KeyRecord* rival = own != nullptr ? FindRival() : nullptr;
+  if (!keeper_ || rival == nullptr) return;
+  static_cast<void>(gateway_.Call(*keeper_, LeaseCall{{}, GivingWayTo(rival, *own)}, std::nullopt,
+                                  [](const auto& /*reply*/) {}));
+}
 
 // The put of the owner key finds the rivals that this server has not seen yet.
 void Contender::Begin() {
@@ -20,7 +39,7 @@ void Contender::Begin() {
 }
 
 const KeyRecord* Contender::OwnKey() const {
-  return call_.feed().store.Find(KeySpace::kFlat, key_);
+  return gateway_.feed().store.Find(KeySpace::kFlat, key_);
 }
 
 // The contender of a lock such as "NAME/4711" looks only at the keys below that longer name. So it
@@ -41,10 +60,11 @@ const KeyRecord* Contender::FindRival() const {
   const bool is_of_mutex = own != nullptr && own->tie && IsOfRecipe(own->tie->mode);
   const std::optional<Version> newest = DeeperLocksCountUpTo();
   const KeyRecord* rival = nullptr;
-  call_.feed().store.ForFlatFrom(below_.first, [&](const KeyRecord& key) {
+  gateway_.feed().store.ForFlatFrom(below_.first, [&](const KeyRecord& key) {
     if (!below_.Contains(key.name)) return false;
     const bool is_deeper = key.tie && key.tie->lock != key.name && below_.Contains(key.tie->lock);
     if (is_deeper && newest && key.first_version > *newest) return true;
+    if (own == nullptr && found_ && !lacks_key_ && key.first_version > *found_) return true;
     const bool is_in_queue = !is_of_mutex && key.tie && key.tie->lock == request_.name;
     if (&key != own && !is_in_queue && (own == nullptr || key.first_version <= own->first_version))
       rival = &key;
@@ -57,16 +77,30 @@ void Contender::LookForRivals() {
   // A Campaign passes no key, since the oldest key names the leader.
   if (!asked_ && note_ == kLockNote) asked_ = call_.feed().applied;
   if (const KeyRecord* rival = FindRival()) {
-    ticket_ = call_.follower().When(call_.gateway(), {rival->name}, [this](const auto& woken) {
-      if (!woken.has_value()) return call_.Fail(woken.error());
-      call_.exchange().Yield(Work::kShort, [this] { LookForRivals(); });
-    });
-    if (request_.lease != 0 && !std::exchange(watches_lease_, true)) WatchLease();
-    return;
+    if (!found_) found_ = call_.feed().applied;
+    return WaitFor(*rival, [this] { LookForRivals(); });
   }
   const KeyRecord* own = OwnKey();
   if (own == nullptr || !own->tie || !IsOfRecipe(own->tie->mode) || own->Waits()) return Take();
   PutOwnerKey({{own->token, 2}});
+}
+
+void Contender::WaitFor(const KeyRecord& rival, Then<> then) {
+  ticket_ = call_.follower().When(gateway_, {rival.name},
+                                  [this, then = std::move(then)](const auto& woken) {
+                                    if (!woken.has_value()) return call_.Fail(woken.error());
+                                    call_.exchange().Yield(Work::kShort, then);
+                                  });
+  if (request_.lease != 0 && !std::exchange(watches_lease_, true)) WatchLease();
+}
+
+// An older key of the lock's queue waits for this call, and a rival may wait for that key.
+bool Contender::MayWaitWith(const KeyRecord& own) const {
+  const auto is_queued = [&](const KeyRecord* key) {
+    return key->tie && key->tie->lock == request_.name && key->first_version < own.first_version;
+  };
+  return found_ &&
+         std::ranges::none_of(gateway_.feed().store.Within(KeySpace::kFlat, below_), is_queued);
 }
 
 void Contender::WatchLease() {
@@ -82,7 +116,7 @@ void Contender::Take() {
   if (request_.lease == 0) action = OpenLease{leasing::Padded(kTtlWithoutLease), "", take};
   // A lease that has the lock by a kv/txn would wait for itself. Few do, so this looks only later.
   call_.exchange().After(std::chrono::milliseconds{200}, [this] {
-    const KeyRecord* key = call_.feed().store.Find(KeySpace::kFlat, request_.name);
+    const KeyRecord* key = gateway_.feed().store.Find(KeySpace::kFlat, request_.name);
     if (key != nullptr && key->tie && key->tie->lock == key->name && key->lease == lease_)
       PutOwnerKey({{key->token, 2}});
   });
@@ -110,6 +144,12 @@ void Contender::PutOwnerKey(const Taken& taken) {
   call_.Edit(
       {.steps = {is_there, put, own, all}, .writer = lease_}, lease_,
       [this, taken](const Edited& edited) {
+        if (edited.fault == EditFault::kFull && found_ && taken.count == 1 &&
+            !std::exchange(lacks_key_, true)) {
+          return call_.Act(FreeHeld{{request_.name}, {taken.token}}, [this](const auto& /*reply*/) {
+            call_.CatchUp([this] { LookForRivals(); });
+          });
+        }
         if (edited.fault != EditFault::kNone) return then_({lease_, taken, edited.fault});
         const Outcome outcome{lease_, taken, {}, edited.results.at(2).page.keys.at(0).created};
         if (edited.results.back().page.count == 1) return then_(outcome);
@@ -120,22 +160,26 @@ void Contender::PutOwnerKey(const Taken& taken) {
 // Another call with this lease is answered once the rival has gone, and must then keep the lock.
 void Contender::YieldToRivals(const Outcome& outcome) {
   const KeyRecord* own = OwnKey();
-  if (own == nullptr || own->created != outcome.created) return LookForRivals();
+  keeper_.reset();
+  if (own == nullptr || own->created != outcome.created) {
+    found_.reset();
+    return LookForRivals();
+  }
   const KeyRecord* rival = FindRival();
   if (rival == nullptr) {
     return call_.LookAt(lease_, [this, outcome](const leasing::Sight& sight) {
       then_(sight.IsLive(lease_) ? outcome : Outcome{lease_});
     });
   }
-  const auto is_there = [](const KeyRecord& key) {
-    return CompareKeys{{key.name}, KeyField::kCreated, Relation::kEqual, key.created.value()};
-  };
-  call_.Edit({.steps = {is_there(*rival), is_there(*own), DeleteKeys{{key_}}}}, {},
-             [this, outcome](const Edited& edited) {
-               if (edited.fault != EditFault::kNone && edited.fault != EditFault::kUnmet)
-                 return call_.Refuse(Code::kUnknown, Name(edited.fault));
-               call_.CatchUp([this, outcome] { YieldToRivals(outcome); });
-             });
+  if (MayWaitWith(*own)) {
+    keeper_ = call_.exchange().caller();
+    return WaitFor(*rival, [this, outcome] { YieldToRivals(outcome); });
+  }
+  call_.Edit(GivingWayTo(rival, *own), {}, [this, outcome](const Edited& edited) {
+    if (edited.fault != EditFault::kNone && edited.fault != EditFault::kUnmet)
+      return call_.Refuse(Code::kUnknown, Name(edited.fault));
+    call_.CatchUp([this, outcome] { YieldToRivals(outcome); });
+  });
 }
 
 }  // namespace lockservice::doors::etcd

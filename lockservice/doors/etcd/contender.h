@@ -6,6 +6,9 @@
 //   wait until there is no rival --> wait for X --> put the owner key --> no older rival: it holds
 //        ^                                                    | one has come meanwhile
 //        '------------- delete the owner key, if that rival is still there
+//
+// Rivals that keep coming would starve it so. Therefore it waits without a key only for those that
+// it has found at first. It then keeps its key while it waits for the rest, as in etcd.
 #pragma once
 
 #include <optional>
@@ -27,6 +30,10 @@ class Contender {
 
   // The exchange must keep it.
   Contender(const Call& call, LockRequest request, std::string note, Then<Outcome> then);
+  Contender(const Contender&) = delete;
+  Contender& operator=(const Contender&) = delete;
+  // A call that ends while it waits with a key deletes that key.
+  ~Contender();
   void Begin();
 
  private:
@@ -35,12 +42,15 @@ class Contender {
   [[nodiscard]] std::optional<Version> DeeperLocksCountUpTo() const;
   [[nodiscard]] const KeyRecord* FindRival() const;
   void LookForRivals();
+  void WaitFor(const KeyRecord& rival, Then<> then);
+  [[nodiscard]] bool MayWaitWith(const KeyRecord& own) const;
   void WatchLease();
   void Take();
   void PutOwnerKey(const Taken& taken);
   void YieldToRivals(const Outcome& outcome);
 
   const Call call_;
+  Gateway& gateway_ = call_.gateway();  // the destructor cannot ask the exchange
   const LockRequest request_;
   const std::string note_;
   const Then<Outcome> then_;
@@ -49,6 +59,9 @@ class Contender {
   const KeySpan below_ = KeySpan::OfPrefix(request_.name + '/');
   leasing::KeyFollower::Ticket ticket_;
   std::optional<Version> asked_;  // when it first looked for rivals, after catching up
+  std::optional<Version> found_;  // the rivals after it do not keep it from taking the lock
+  bool lacks_key_ = !IsName(key_);
+  std::optional<Caller> keeper_;  // while it waits with its key
   bool watches_lease_ = false;
 };
 

@@ -582,4 +582,28 @@ TEST_F(EtcdDoorTest, ALockWithoutALeaseHasAKeyAndWaitsForARival) {
   EXPECT_EQ(waiter.response.value_or(HttpResponse{0}).status, 200);
 }
 
+TEST_F(EtcdDoorTest, RivalsThatKeepComingStarveNeitherLockNorCampaign) {
+  for (const std::string call : {"lock/lock", "election/campaign"}) {
+    Put(call + "/0", "");
+    const auto& waiter =
+        Send("POST", "/v3/" + call, R"({"name":)" + Bytes(call) + R"(,"lease":)" + Lease() + "}");
+    for (const int rival : {1, 2}) {
+      EXPECT_FALSE(waiter.response);
+      Put(call + '/' + std::to_string(rival), "");
+      Unlock(call + '/' + std::to_string(rival - 1));
+    }
+    EXPECT_EQ(waiter.response.value_or(HttpResponse{0}).status, 200);
+  }
+}
+
+TEST_F(EtcdDoorTest, ALockThatWaitsWithItsKeyDeletesItWhenItsClientGoes) {
+  Put("a/0", "");
+  Wait(Lease());
+  Put("a/1", "");
+  Unlock("a/0");
+  EXPECT_FALSE(ViewOf("a").is_free);
+  DropExchanges();
+  EXPECT_TRUE(ViewOf("a").is_free);
+}
+
 }  // namespace lockservice::doors::etcd::calls_test

@@ -97,6 +97,7 @@ class MountFixture : public testing::Test {
                          const std::string& body = "") {
     return Send(method, target, body).response.value_or(http::HttpResponse{0});
   }
+  void DropExchanges() { exchanges_.clear(); }
   // Answers that were due come only afterwards.
   void Pass(paxos::Duration time) {
     now_ += time;
