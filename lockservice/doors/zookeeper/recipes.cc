@@ -166,6 +166,23 @@ std::optional<KeyClaim> ClaimOfContender(std::string_view beginning, LeaseId ses
   return std::nullopt;
 }
 
+std::optional<std::string> AliasOf(const KeyRecord& placeholder, const KeyRecord& contender) {
+  const std::size_t parent = contender.name.rfind('/') + 1;
+  if (std::min(contender.name.size(), placeholder.name.size()) < parent + kSequenceDigits)
+    return std::nullopt;
+  const std::string stem =
+      contender.name.substr(parent, contender.name.size() - parent - kSequenceDigits);
+  if (lockservice::detail::IsNamedByALibrary(stem)) return std::nullopt;
+  const std::string lock = LockOf(contender.name);
+  const std::string without_ids = StemOfPlaceholder(stem);
+  std::string alias = contender.name.substr(0, parent) +
+                      AsOfAWriter(WithWordsOfLock(without_ids, stem, lock),
+                                  WithoutNumberedWords(without_ids), lock) +
+                      placeholder.name.substr(placeholder.name.size() - kSequenceDigits);
+  if (alias == placeholder.name) return std::nullopt;
+  return alias;
+}
+
 bool MayBeContender(std::string_view name) {
   return name.size() > kSequenceDigits &&
          ClaimOfContender(name.substr(0, name.size() - kSequenceDigits)).has_value();

@@ -17,6 +17,10 @@ inline constexpr std::string_view kCuratorWriter = "__WRIT__";
 std::string LockOf(std::string_view name);
 // The claim of an ephemeral sequential node whose name begins so, and which `session` creates.
 std::optional<KeyClaim> ClaimOfContender(std::string_view beginning, LeaseId session = {});
+// A number in a contender's name can be its client's id, which the placeholder must lack, or what
+// the recipe filters by, which it must have. So the contender's session sees the placeholder under
+// a second name too, its *alias*, which has those numbers. None: the two names would be equal.
+std::optional<std::string> AliasOf(const KeyRecord& placeholder, const KeyRecord& contender);
 bool MayBeContender(std::string_view name);
 
 }  // namespace lockservice::doors::zookeeper

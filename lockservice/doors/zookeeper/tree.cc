@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "lockservice/access/demands.h"
+#include "lockservice/doors/zookeeper/recipes.h"
 
 namespace lockservice::doors::zookeeper {
 namespace {
@@ -83,6 +84,7 @@ Tree::Found Tree::Find(const std::string& name, KeyDetail detail) const {
       gateway_.PeekKeys(caller_, {KeySpace::kTree, {.span = {name}, .detail = detail}});
   if (!page.has_value()) return {VerdictOf(page.error())};
   if (!page->keys.empty()) return {{}, std::move(page->keys.front())};
+  if (const KeyRecord* placeholder = PlaceholderBehind(name)) return {{}, *placeholder};
   return name.empty() ? Found{{}, BuiltInNode(name)} : Found{{Code::kNoNode}};
 }
 
@@ -92,6 +94,34 @@ Verdict Tree::ListChildren(const std::string& name, std::vector<KeyRecord>& chil
   }
   if (IsBuiltIn(name) && !name.empty()) return {};
   return List({.list = {KeySpan::OfChildren(name)}}, children);
+}
+
+void Tree::AddAliases(LeaseId session, std::vector<KeyRecord>& children) const {
+  const lockservice::detail::KeyStore& store = gateway_.feed().store;
+  for (std::size_t i = 0, count = children.size(); i < count; ++i) {
+    const KeyRecord& child = children[i];
+    if (child.kind != KeyKind::kPlaceholder || !child.tie) continue;
+    const KeyRecord* contender = store.FindWaiting(child.tie->asked);
+    if (contender == nullptr || contender->lease != session) continue;
+    if (auto alias = AliasOf(child, *contender)) children.push_back({.name = *std::move(alias)});
+  }
+}
+
+const KeyRecord* Tree::PlaceholderBehind(const std::string& alias) const {
+  const lockservice::detail::KeyStore& store = gateway_.feed().store;
+  if (store.placeholders().empty() || alias.size() < kSequenceDigits) return nullptr;
+  const std::string lock = LockOf(alias);
+  const std::string number = alias.substr(alias.size() - kSequenceDigits);
+  const auto end = store.placeholders().upper_bound(
+      {lock, Mode::kZooKeeperRecipe, paxos::CommandIndex{UINT64_MAX}});
+  for (auto at = store.placeholders().lower_bound({lock, Mode::kZooKeeperRecipe, {}}); at != end;
+       ++at) {
+    const KeyRecord& placeholder = *at->second;
+    if (!placeholder.tie || !placeholder.name.ends_with(number)) continue;
+    const KeyRecord* contender = store.FindWaiting(placeholder.tie->asked);
+    if (contender != nullptr && AliasOf(placeholder, *contender) == alias) return &placeholder;
+  }
+  return nullptr;
 }
 
 Verdict Tree::ListEphemerals(LeaseId session, std::vector<KeyRecord>& nodes) const {

@@ -50,8 +50,13 @@ class Tree {
   // These two append keys without their bytes.
   Verdict ListChildren(const std::string& name, std::vector<KeyRecord>& children) const;
   Verdict ListEphemerals(LeaseId session, std::vector<KeyRecord>& nodes) const;
+  // Appends the aliases (recipes.h) that `session` sees among these children. They come last, so
+  // that a client which searches for its id finds its own node first.
+  void AddAliases(LeaseId session, std::vector<KeyRecord>& children) const;
 
  private:
+  // Null: the name is no alias.
+  [[nodiscard]] const KeyRecord* PlaceholderBehind(const std::string& alias) const;
   [[nodiscard]] Found Find(const std::string& name, KeyDetail detail) const;
   Verdict List(ReadKeys read, std::vector<KeyRecord>& nodes) const;
 

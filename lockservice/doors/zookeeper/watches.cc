@@ -1,6 +1,9 @@
 #include "lockservice/doors/zookeeper/watches.h"
 
 #include <utility>
+#include <vector>
+
+#include "lockservice/doors/zookeeper/recipes.h"
 
 namespace lockservice::doors::zookeeper {
 
@@ -85,9 +88,27 @@ void Watches::Look() {
       Tell(EventType::kDataChanged, key.name);
     } else {
       Tell(event.after ? EventType::kCreated : EventType::kDeleted, key.name);
+      if (!event.after && key.kind == KeyKind::kPlaceholder) TellOfAlias(key);
       Tell(EventType::kChildrenChanged, ParentOf(key.name));
     }
   }
+}
+
+// The contender that gave the alias its name may be gone too, so this goes by the number.
+void Watches::TellOfAlias(const KeyRecord& placeholder) {
+  const std::string_view name = placeholder.name;
+  const std::string_view number = name.substr(name.size() - kSequenceDigits);
+  if (name.find("/held-at-another-door-") != std::string_view::npos) return;
+  const KeySpan siblings = KeySpan::OfChildren(std::string(ParentOf(name)));
+  std::vector<std::string> aliases;
+  for (auto at = by_name_.lower_bound(siblings.first);
+       at != by_name_.end() && siblings.Contains(at->first); ++at) {
+    const std::string& watched = at->first;
+    if (watched.ends_with(number) && watched != name && ParentOf(watched) == ParentOf(name) &&
+        MayBeContender(watched) && gateway_.feed().store.Find(KeySpace::kTree, watched) == nullptr)
+      aliases.push_back(watched);
+  }
+  for (const std::string& alias : aliases) Tell(EventType::kDeleted, alias);
 }
 
 // A connection gets one notification, however many of its watches the change meets.
