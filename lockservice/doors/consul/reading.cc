@@ -149,9 +149,9 @@ void ShowPrefixNow(const Call& call, const std::string& prefix) {
 }
 
 void ShowPrefix(const Call& call, const std::string& prefix) {
-  if (call.CostOf(KeySpan::OfPrefix(prefix)) <= leasing::kShortListingBytes)
-    return ShowPrefixNow(call, prefix);
-  call.exchange().WhenRoomForLongAnswer([call, prefix] { ShowPrefixNow(call, prefix); });
+  const std::size_t cost = call.CostOf(KeySpan::OfPrefix(prefix));
+  if (cost <= leasing::kShortListingBytes) return ShowPrefixNow(call, prefix);
+  call.exchange().WhenRoomForLongAnswer(cost, [call, prefix] { ShowPrefixNow(call, prefix); });
 }
 
 void ReadPrefix(const Call& call, const std::string& prefix, const Blocking& blocking) {

@@ -195,8 +195,10 @@ void ListSessions(const Call& call, const std::string& node) {
   const std::optional<Blocking> blocking = call.ReadBlocking();
   if (!blocking) return;
   const auto list = [call, node] {
-    call.CatchUp(
-        [=] { call.exchange().WhenRoomForLongAnswer([=] { ListSessionsNow(call, node); }); });
+    call.CatchUp([=] {
+      call.exchange().WhenRoomForLongAnswer(call.CostOfLeases(),
+                                            [=] { ListSessionsNow(call, node); });
+    });
   };
   if (!blocking->WaitsAt(call.feed().applied)) return list();
   call.exchange().After(std::min<paxos::Duration>(blocking->wait, 2 * kLookEvery), list);

@@ -137,7 +137,9 @@ void TimeToLive(const Call& call, OneLease request) {
 }
 
 void ListLeases(const Call& call, NoFields /*request*/) {
-  call.CatchUp([call] { call.exchange().WhenRoomForLongAnswer([call] { ListLeasesNow(call); }); });
+  call.CatchUp([call] {
+    call.exchange().WhenRoomForLongAnswer(call.CostOfLeases(), [call] { ListLeasesNow(call); });
+  });
 }
 
 }  // namespace lockservice::doors::etcd

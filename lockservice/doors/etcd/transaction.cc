@@ -93,14 +93,13 @@ class Transaction {
     const std::vector<EditStep>& steps = translation_.steps();
     Cost cost;
     const auto walk = [&](const KeySpan& span, Revision at) {
-      if (cost.walk > leasing::kShortListingBytes) return cost.walk;
+      if (cost.walk > leasing::kCountedBytesMax) return cost.walk;
       const bool is_plain = !span.end && at == Revision{} && steps.size() <= kFewSteps;
       const std::size_t bytes = is_plain ? 0 : call_.CostOf(span, at);
       cost.walk += bytes;
       return bytes;
     };
-    for (std::size_t at = 0; at < steps.size() && cost.answer <= leasing::kShortListingBytes;
-         ++at) {
+    for (std::size_t at = 0; at < steps.size() && cost.answer <= leasing::kCountedBytesMax; ++at) {
       if (const auto* deletion = std::get_if<DeleteKeys>(&steps[at])) walk(deletion->span, {});
       if (const auto* branch = std::get_if<Branch>(&steps[at])) {
         for (const CompareKeys& compare : branch->comparisons) walk(compare.span, {});
@@ -119,7 +118,7 @@ class Transaction {
 
   void Run() {
     const Cost cost = Weigh();
-    is_answer_long_ = cost.answer > leasing::kShortListingBytes;
+    answer_cost_ = cost.answer;
     call_.WhenMayWalk(cost.walk, [this] { Rehearse(); });
   }
 
@@ -173,13 +172,14 @@ class Transaction {
                             "etcdserver: mvcc: required revision is a future revision");
       }
     }
-    if (is_answer_long_ && !std::exchange(has_asked_for_room_, true))
-      return call_.exchange().WhenRoomForLongAnswer([this] { Rehearse(); });
+    const bool is_long = answer_cost_ > leasing::kShortListingBytes;
+    if (is_long && !std::exchange(has_asked_for_room_, true))
+      return call_.exchange().WhenRoomForLongAnswer(answer_cost_, [this] { Rehearse(); });
     results_ = rehearsal.Results();
     if (!rehearsal.trouble().ok()) return Fail(rehearsal.trouble());
     if (translation_.claiming()) call_.gateway().CountBusy(Door::kEtcd);
     const Revision revision = call_.feed().revision;
-    if (!is_answer_long_) return then_(translation_.ResponseOf(results_, revision));
+    if (!is_long) return then_(translation_.ResponseOf(results_, revision));
     call_.exchange().Yield(Work::kLong, [this, revision] {
       response_ = translation_.ResponseOf(std::exchange(results_, {}), revision);
       FindRanges(response_, unencoded_);
@@ -325,7 +325,7 @@ class Transaction {
   const std::function<void(TxnResponse)> then_;
   bool is_fresh_ = false;  // this server has caught up since the request came
   int rounds_ = 0;
-  bool is_answer_long_ = false;
+  std::size_t answer_cost_ = 0;
   bool has_asked_for_room_ = false;
   std::vector<StepResult> results_;        // of a read
   TxnResponse response_;                   // of a read

@@ -65,7 +65,8 @@ class Exchange : public RequestSteps {
   virtual void After(paxos::Duration delay, Callback then) = 0;
   // Before a long answer is made: calls `then`, as long work, once the server has room for it. That
   // answer is not refused. Others wait until it is made. Only the first call counts.
-  virtual void WhenRoomForLongAnswer(Callback then) = 0;
+  // `cost` is as for leasing::Steps::CostOf.
+  virtual void WhenRoomForLongAnswer(std::size_t cost, Callback then) = 0;
   // From that `then`: it makes no long answer for the time being.
   virtual void GiveBackRoom() {}
 

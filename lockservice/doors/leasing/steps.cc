@@ -85,15 +85,19 @@ std::size_t Steps::CostOf(const KeySpan& span, Revision at) const {
   std::size_t cost = 0;
   if (at != Revision{}) {
     for (const lockservice::detail::KeyEvent& event : feed().history.After(at)) {
-      if (cost > kShortListingBytes) return cost;
+      if (cost > kCountedBytesMax) return cost;
       cost += event.before && span.Contains(event.before->name) ? event.before->weight()
                                                                 : kCostOfAnEvent;
     }
   }
   feed().store.ForFlatFrom(span.first, [&](const KeyRecord& key) {
-    return span.Contains(key.name) && (cost += key.weight()) <= kShortListingBytes;
+    return span.Contains(key.name) && (cost += key.weight()) <= kCountedBytesMax;
   });
   return cost;
+}
+
+std::size_t Steps::CostOfLeases() const {
+  return gateway().PeekLeases(exchange_->caller()).size() * kLabelBytesMax;
 }
 
 void Steps::WhenMayWalk(std::size_t cost, Then<> then) const {

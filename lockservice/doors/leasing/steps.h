@@ -22,6 +22,8 @@ paxos::Status ListingIsTooLarge();
 // A listing that costs more waits for its turn and for room, and is made in pieces.
 inline constexpr std::size_t kShortListingBytes = std::size_t{32} << 10;
 
+inline constexpr std::size_t kCountedBytesMax = std::size_t{1} << 20;
+
 inline constexpr std::string_view kLockedByAnother =
     "the key cannot be changed while another door or user has its lock; `lockctl list` shows who";
 
@@ -87,8 +89,10 @@ class Steps {
   [[nodiscard]] paxos::Result<std::optional<KeyRecord>> FindKey(const std::string& name) const;
   [[nodiscard]] paxos::Result<KeyPage> ListKeysNow(ReadKeys read) const;
   // What it takes to list the span, at a past revision or with 0 as it is, in bytes of keys. It
-  // stops counting soon after kShortListingBytes.
+  // stops counting soon after kCountedBytesMax.
   [[nodiscard]] std::size_t CostOf(const KeySpan& span, Revision at = {}) const;
+  // The same measure for a listing of the caller's leases.
+  [[nodiscard]] std::size_t CostOfLeases() const;
   // Calls `then` at once if that cost is small, and as long work otherwise.
   void WhenMayWalk(std::size_t cost, Then<> then) const;
   // In `then`, this server's own state has all that was answered before the call.

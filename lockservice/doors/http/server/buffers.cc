@@ -34,17 +34,20 @@ void Buffers::Account::Book(std::size_t bytes, std::size_t unsent) {
 
 // ---- long answers ---------------------------------------------------------------------------
 
-// The longest answer takes about half of the budget.
+// The longest answer takes about half of the budget. A small one need not wait for so much, which
+// slow readers at its own address could deny it.
 bool Buffers::Account::HasRoomForLongAnswer() const {
   const Budget& budget = buffers_.budget_;
-  const bool is_modest = share_.of_payer() <= budget.limit() / 16;
+  const bool is_modest = share_.of_payer() <= budget.limit() / 16 ||
+                         waiting_.begin()->second.cost <= budget.limit() / 64;
   return unsent_ <= budget.limit() / 64 &&
          (is_modest ? share_.HasRoomFor(0) : budget.used() <= budget.limit() / 2);
 }
 
-auto Buffers::Account::WhenRoomForLongAnswer(std::function<void()> then) -> Ticket {
+auto Buffers::Account::WhenRoomForLongAnswer(std::size_t cost, std::function<void()> then)
+    -> Ticket {
   if (waiting_.empty()) place_ = buffers_.line_.insert(buffers_.line_.end(), this);
-  waiting_.emplace(++buffers_.last_id_, std::move(then));
+  waiting_.emplace(++buffers_.last_id_, Waiter{cost, std::move(then)});
   buffers_.LookSoon();
   return {this, Leave{buffers_.last_id_}};
 }
@@ -70,7 +73,7 @@ void Buffers::Look() {
   else
     line_.splice(line_.end(), line_, next);
   making_ = first.key();
-  first.mapped()();
+  first.mapped().then();
 }
 
 }  // namespace lockservice::doors::http

@@ -40,17 +40,22 @@ class Buffers {
     void Book(std::size_t bytes, std::size_t unsent);
     void CountRefusal() const { share_.CountRefusal(); }
 
-    [[nodiscard]] Ticket WhenRoomForLongAnswer(std::function<void()> then);
+    [[nodiscard]] Ticket WhenRoomForLongAnswer(std::size_t cost, std::function<void()> then);
 
    private:
     friend class Buffers;
+    struct Waiter {
+      std::size_t cost = 0;
+      std::function<void()> then{};
+    };
+
     void Withdraw(std::uint64_t id);
     [[nodiscard]] bool HasRoomForLongAnswer() const;
 
     Buffers& buffers_;
     Budget::Share share_;
     std::size_t unsent_ = 0;
-    std::map<std::uint64_t, std::function<void()>> waiting_;
+    std::map<std::uint64_t, Waiter> waiting_;
     std::list<Account*>::iterator place_{};  // while any waits
   };
 

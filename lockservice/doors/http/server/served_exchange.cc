@@ -49,10 +49,10 @@ void ServedExchange::After(paxos::Duration delay, Callback then) {
   });
 }
 
-void ServedExchange::WhenRoomForLongAnswer(Callback then) {
+void ServedExchange::WhenRoomForLongAnswer(std::size_t cost, Callback then) {
   constexpr std::chrono::seconds kWaitForRoomMax{60};
   if (has_ended() || long_answer_) return;
-  long_answer_ = account_.WhenRoomForLongAnswer([this, then = std::move(then)] {
+  long_answer_ = account_.WhenRoomForLongAnswer(cost, [this, then = std::move(then)] {
     has_room_ = true;
     Yield(Work::kLong, then);
   });

@@ -31,7 +31,7 @@ class ServedExchange : public Exchange {
   [[nodiscard]] paxos::Instant now() const override { return schedule_.now(); }
   void WhenDrained(Callback then) override;
   void After(paxos::Duration delay, Callback then) override;
-  void WhenRoomForLongAnswer(Callback then) override;
+  void WhenRoomForLongAnswer(std::size_t cost, Callback then) override;
   void GiveBackRoom() override {
     long_answer_.reset();
     has_room_ = false;

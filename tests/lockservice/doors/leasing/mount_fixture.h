@@ -44,7 +44,9 @@ class FakeExchange final : public http::Exchange {
     HangUp();
   }
   void After(paxos::Duration delay, Callback then) override { timers_.emplace(now_ + delay, then); }
-  void WhenRoomForLongAnswer(Callback then) override { Yield(Work::kLong, then); }
+  void WhenRoomForLongAnswer(std::size_t /*cost*/, Callback then) override {
+    Yield(Work::kLong, then);
+  }
   void BeginStream(http::HttpResponse /*head*/) override {
     FAIL() << "streams are tested with an HttpRig";
   }
