@@ -5,6 +5,7 @@
 
 #include "lockservice/lockctl/inspect/ancestors.h"
 #include "lockservice/lockctl/inspect/events.h"
+#include "lockservice/lockctl/inspect/keys_below.h"
 
 namespace lockservice {
 namespace {
@@ -16,7 +17,7 @@ constexpr CommandHelp kWhyHelp = {
     .text =
         R"(Shows each hold with its age and note, the queue and your place in it, a deadlock if there is one,
 and how long the last 100 holds took. It also shows the ancestors of NAME at which a request with
---tree may have to wait.)",
+--tree may have to wait, and the keys below NAME that etcd's clients wait for.)",
     .examples = "lockctl why jobs/nightly\nlockctl why --session 4711 jobs/nightly",
     .exit_codes =
         "0 answered, whether the lock is held or free; 64 usage; 69 no server answers; 75 try "
@@ -117,15 +118,18 @@ int ShowWhy(const Settings& settings, const WhyFlags& flags) {
   if (!lock.view) return lock.exit_code;
   const auto ancestors = AskAboutAncestors(cluster, flags.name);
   if (!ancestors.view) return ancestors.exit_code;
+  const auto keys = AskAboutKeysBelow(cluster, flags.name, *lock.view);
+  if (!keys.view) return keys.exit_code;
   const HoldTimes times = HoldTimesOf(*past.view);
   const SeenLeases leases = PeekAtLeases(cluster, lock.view->holds);
   if (settings.format == OutputFormat::kJson) {
     boost::json::object object = WhyAsJson(flags, *lock.view, lock.log_time, times, leases);
     object["ancestors"] = AncestorsToJson(*ancestors.view);
+    object["keys_below"] = KeysBelowToJson(*keys.view);
     PrintJson(WithStaleness(cluster, std::move(object)));
   } else {
     const std::string text = WhyInWords(flags, *lock.view, lock.log_time, leases) +
-                             TimesSentence(times) +
+                             TimesSentence(times) + KeysBelowInWords(*keys.view) +
                              AncestorSentences(*ancestors.view, paxos::SessionId(flags.session));
     std::fputs(text.c_str(), stdout);
   }
