@@ -5,6 +5,7 @@
 #include <string>
 
 #include "lockservice/backup.h"
+#include "lockservice/objects/leases/script_commit.h"
 #include "lockservice/objects/leases/upkeep.h"
 #include "lockservice/protocol.h"
 #include "lockservice/server/server.h"
@@ -392,6 +393,31 @@ TEST(ProtocolGoldenTest, TheStateOfLevel7) {
   ASSERT_TRUE(restored.sessions().Restore(state).ok());
   EXPECT_TRUE(restored.Ask<LockView>(GetLock{"k"}).holder.has_value());
   EXPECT_TRUE(restored.sessions().Snapshot() == state);
+}
+
+TEST(ProtocolGoldenTest, U1_ScriptsAndExcusedKeysComeWithLevel8) {
+  LockLog log;
+  const SessionId session = log.Open();
+  const OpenLease open{milliseconds(400), "", Take{{Claim{"k"}}, {}, Queueing::kTry}};
+  const Operation script =
+      LeaseCall{{Door::kEtcd},
+                detail::ActionFor(
+                    {{{{"k"}}, {open}}, {{"c"}}, {{"k", "me", 2}}, {{"c", "1", milliseconds(9)}}})};
+  golden::ExpectBytesPinned("lockservice", "Script.level8", "a ScriptCommit",
+                            paxos::Encode(script));
+  for (const std::uint32_t level : {kContendersLevel, detail::kScriptsLevel}) {
+    log.RaiseLevel(level);
+    log.Call(session, script);
+    EXPECT_EQ(log.Ask<ValueView>(GetValue{"c"}).bytes, level == kContendersLevel ? "" : "1");
+  }
+  log.Call(session,
+           LeaseCall{{Door::kEtcd},
+                     ContestLease{{log.Ask<LockView>(GetLock{"k"}).holder.value().session}}});
+  golden::ExpectBytesPinned("lockservice", "SnapshotWithExcuse.level8",
+                            "a companion and an excused key", log.sessions().Snapshot());
+  LockLog restored;
+  ASSERT_TRUE(restored.sessions().Restore(log.sessions().Snapshot()).ok());
+  EXPECT_TRUE(restored.sessions().Snapshot() == log.sessions().Snapshot());
 }
 
 TEST(ProtocolGoldenTest, U1_TheHistoryNamesForceFromLevel8On) {

@@ -200,6 +200,22 @@ TEST_F(GrpcTest, TheWatchersOfOneStreamHearOnlyOfTheirOwnKeys) {
   EXPECT_EQ(std::pair(heard[3].watch_id, heard[3].header.revision), std::pair(-1L, last));
 }
 
+TEST_F(GrpcTest, AWatchOfOneKeyTellsOfTheEndOfAHolderThatItsClientMayHaveSeen) {
+  const std::int64_t token = Write("b") + 1;
+  const auto held = std::get<Granted>(rig_.gateway.Native(Acquire{"a"}).value());
+  const std::size_t early = Watch({"a", "", token + 1});
+  rig_.gateway.Native(Release{.name = "a", .token = held.token});
+  const std::int64_t later = Write("b");
+  for (const std::size_t stream : {early, Watch({"a", "", token + 1})}) {
+    const auto heard = peer_.Take<WatchResponse>(stream);
+    ASSERT_EQ(heard.size(), 2U);
+    EXPECT_EQ(heard[1].events.at(0).type, EventType::kDelete);
+  }
+  for (const std::size_t stream :
+       {Watch({"a"}), Watch({"a", "", later + 1}), Watch({"a", "b", token})})
+    EXPECT_EQ(peer_.Take<WatchResponse>(stream).size(), 1U);
+}
+
 TEST_F(GrpcTest, CreatesWatchersInTheOrderOfTheirRequests) {
   const std::int64_t revision = Write("b");
   peer_.client.Send(GrpcHead(1, kWatch) + GrpcData(1, WatchRequest{WatchCreation{"a"}}, false) +

@@ -95,6 +95,20 @@ TEST_F(ZooKeeperNodesTest, S34_AReaderWaitsBehindAWritersNodeUntilTheOtherDoorsH
   EXPECT_EQ(czxid, std::get<LockView>(rig.gateway.table.Answer(GetLock{"/a"})).holder->token);
 }
 
+TEST_F(ZooKeeperNodesTest, S34_AWaiterSeesItsPlaceholderWithAndWithoutItsNumbers) {
+  const auto held = std::get<Taken>(*rig.gateway.Native(Take{{Claim{"/a"}}}));
+  one.Ask(Create("/a"));
+  one.Ask(Create("/a/4711-lock-", "", kContender));
+  const std::string alias = "4711-lock-0000000000";
+  EXPECT_EQ(one.Ask(GetChildren("/a")).Texts(),
+            (Texts{"0000-lock-0000000000", "4711-lock-0000000001", alias}));
+  EXPECT_EQ(one.Ask(GetData("/a/" + alias, Watching::kYes)).code, Code::kOk);
+
+  rig.gateway.Native(Give{{Claim{"/a"}}, {}, held.token});
+  EXPECT_EQ(one.TakeEvents(), Texts{"deleted /a/" + alias});
+  EXPECT_EQ(one.Ask(Exists("/a/" + alias)).code, Code::kNoNode);
+}
+
 TEST_F(ZooKeeperNodesTest, S34_AWriterThatBecomesAReaderStaysAheadOfAnotherDoorsWaiter) {
   one.Ask(Create("/a"));
   const std::string writer = one.Ask(Create("/a/w__WRIT__", "", kContender)).Text();
