@@ -8,8 +8,9 @@ namespace lockservice::doors {
 LeaseAction Taking::Renewal() {
   if (steps == 0 && leases == 1) return RenewLease{granted->lease};
   ActTogether all;
-  for (steps = 0; steps < leases; ++steps)
-    all.steps.emplace_back(RenewLease{NthLease(granted->lease, steps)});
+  steps = leases;
+  for (std::size_t nth = 0; nth < leases + companions; ++nth)
+    all.steps.emplace_back(RenewLease{NthLease(granted->lease, nth)});
   return all;
 }
 
@@ -25,17 +26,19 @@ std::optional<Taking> TakingOf(const LeaseCall& call) {
   const auto commit = lockservice::detail::AsScriptCommit(call.action);
   if (!commit) return std::nullopt;
   Taking taking{.ttl = kEndless, .leases = 0, .steps = commit->size()};
-  const auto add = [&taking](std::chrono::milliseconds ttl) {
-    ++taking.leases;
-    if (ttl != kEndless && (taking.ttl == kEndless || ttl < taking.ttl)) taking.ttl = ttl;
-  };
   for (const ActTogether::Step& step : commit->together.steps) {
-    if (const auto* open = std::get_if<OpenLease>(&step)) add(open->ttl);
+    const auto* open = std::get_if<OpenLease>(&step);
+    if (open == nullptr) continue;
+    ++taking.leases;
+    if (open->ttl != kEndless && (taking.ttl == kEndless || open->ttl < taking.ttl))
+      taking.ttl = open->ttl;
   }
   if (taking.leases == 0) return std::nullopt;
   // A companion with the TTL of its lock must not end before it.
   for (const lockservice::detail::CompanionWrite& write : commit->companions) {
-    if (write.opens_lease()) add(write.ttl.value_or(kEndless));
+    if (!write.opens_lease()) continue;
+    if (write.ttl < taking.ttl) break;  // the renewal would answer with its TTL
+    ++taking.companions;
   }
   return taking;
 }

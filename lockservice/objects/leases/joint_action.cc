@@ -62,13 +62,21 @@ std::optional<Denied> JointAction::JudgeCompanions() const {
   return locks_.Deny(Denial::kFull, commit_.companions.front().name);
 }
 
-// What earlier steps free does not count.
+// What earlier steps free does not count. A renewal or release needs no room for what it replaces.
 bool JointAction::HasRoomForLocks() const {
-  auto leases = static_cast<std::size_t>(
-      std::ranges::count_if(commit_.companions, &CompanionWrite::opens_lease));
+  std::size_t leases = 0;
+  for (const CompanionWrite& write : commit_.companions) {
+    const KeyRecord* before = values_->keys().Find(KeySpace::kFlat, write.name);
+    const bool ends_one = before != nullptr && set_.OnlyTimesACompanion(before->lease);
+    if (write.opens_lease() && !ends_one) ++leases;
+  }
   std::size_t text_bytes = leases * tenant_.user.size();
   LockStore::Room room;
-  for (const NewNote& change : commit_.notes) room.bytes += change.note.size();
+  for (const NewNote& change : commit_.notes) {
+    const auto found = actions_.Find(change.name, {});
+    if (!found || found->hold->holder.note.size() < change.note.size())
+      room.bytes += change.note.size();
+  }
   for (const ActTogether::Step& step : commit_.together.steps) {
     const auto* open = std::get_if<OpenLease>(&step);
     if (open == nullptr || !open->take) continue;
@@ -115,9 +123,8 @@ void JointAction::Do(const CompanionWrite& write) {
   const LeaseId former = before != nullptr ? before->lease : LeaseId{};
   LeaseId lease = write.ttl ? LeaseId{} : former;
   if (write.opens_lease()) {
-    lease = set_.NewId(actions_.opened_);
-    ActTogether::Step open = OpenLease{write.ttl.value_or(kEndless)};
-    if (!Do(open)) return;
+    lease = set_.NewId(actions_.opened_++);
+    set_.Begin({lease, tenant_, write.ttl.value_or(kEndless)});
   }
   if (write.bytes) {
     values_->WriteNote({.session = lease}, {write.name, *write.bytes, true});

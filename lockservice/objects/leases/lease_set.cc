@@ -275,10 +275,16 @@ std::optional<paxos::LogTime> LeaseSet::next_due() const {
   return by_deadline_.begin()->first;
 }
 
+bool LeaseSet::OnlyTimesACompanion(LeaseId id) const {
+  return values_ != nullptr && values_->CountOf(id) == 1 && locks_.WeightOf(id) == 0 &&
+         detail::IsCompanion(*values_->keys().OfLease(id).front());
+}
+
 // KeepHeld can put a deadline further away than the TTL.
 std::chrono::milliseconds LeaseSet::longest_ttl(paxos::LogTime log_time) const {
   std::chrono::milliseconds longest{};
   for (const auto& [id, lease] : leases_) {
+    if (OnlyTimesACompanion(id)) continue;
     const paxos::Duration left =
         options_.drift.Shorten(lease.deadline.value_or(log_time) - log_time);
     longest = std::max({longest, lease.ttl, std::chrono::floor<std::chrono::milliseconds>(left)});

@@ -122,6 +122,7 @@ class LeaseSet {
 
   // ---- how leases and their waits end
   LeaseFacts& Add(LeaseFacts&& lease);
+  [[nodiscard]] bool OnlyTimesACompanion(LeaseId id) const;
   [[nodiscard]] bool UsesMarks(const LeaseFacts& lease) const;
   void LeaveMarks(const LeaseFacts& lease);
   void NoteRenewal(LeaseFacts& lease);

@@ -47,7 +47,7 @@ struct CompanionWrite {
 };
 
 // The steps, the notes and the companions take effect in this order. The answer is that of an
-// ActTogether of all three. Nothing is done after these:
+// ActTogether, whose `count` includes all three. Nothing is done after these:
 //   Denial::kVersionDiffers  a lock or a value is not as expected
 //   Denial::kWriteLocked     a companion's name has another kind of value, or another tenant's lock
 //   Denial::kFull            there is no room for the companions

@@ -50,8 +50,9 @@ HolderSpec::Reply HolderSpec::Commit(SessionId caller, const Tenant& tenant,
   }
   for (const CompanionWrite& write : commit.companions) {
     const auto ttl = write.bytes ? write.ttl.value_or(kEndless) : kEndless;
-    if (ttl != kEndless) carry_out(lockservice::OpenLease{ttl});
-    Store(write, ttl != kEndless ? spec_.IdOfLease(opened - 1) : LeaseId{});
+    const LeaseId lease = ttl != kEndless ? spec_.IdOfLease(opened++) : LeaseId{};
+    if (ttl != kEndless) spec_.BeginLease({lease, tenant, ttl});
+    Store(write, lease);
     ++all.count;
   }
   return all;
@@ -100,9 +101,15 @@ bool HolderSpec::HasRoomFor(const Tenant& tenant, const ScriptCommit& commit) co
     for (const auto& claim : open->take->claims) texts += claim.name + open->take->note;
     if (open->take->claims.size() > limits.locks_per_session_max) return false;
   }
-  for (const NewNote& change : commit.notes) texts += change.note;
+  for (const NewNote& change : commit.notes) {
+    const LockSpec::Hold* hold = spec_.Proved(tenant, change.name, {});
+    if (hold == nullptr || change.note.size() > hold->holder.note.size()) texts += change.note;
+  }
   for (const CompanionWrite& write : commit.companions) {
-    if (write.bytes && write.ttl > kEndless) labels.emplace_back();
+    const LeaseId former =
+        spec_.keys_.NoteOf(write.name).value_or(lockservice::SavedNote{}).ends_with;
+    const bool replaces = former != LeaseId{} && spec_.WeightOf(former) == 1;
+    if (write.bytes && write.ttl > kEndless && !replaces) labels.emplace_back();
   }
   const bool fits = holds <= limits.locks_max &&
                     spec_.NoteBytes() + texts.size() <= spec_.NoteBytesMaxFor(texts.size());

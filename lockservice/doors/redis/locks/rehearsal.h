@@ -48,6 +48,7 @@ class Rehearsal {
   [[nodiscard]] const LeaseView& ViewOf(const std::string& name) const {
     return locks_.at(name).view;
   }
+  [[nodiscard]] paxos::LogTime now() const { return now_; }
   void NoteCompared(const std::string& name) { locks_.at(name).is_compared = true; }
   // All its locks must have been added. None: their values have more than `bytes_max`.
   std::optional<LockOutcome> Play(const LockRequest& request, std::size_t bytes_max);

@@ -23,17 +23,24 @@ bool IsAsInRedis(const LockRequest& request, const LockOutcome& outcome) {
          std::cmp_equal(std::ranges::count_if(outcome.views, would_change), outcome.freed);
 }
 
-// As "ann" in "ann:2" or in "17|ann|9:30". Times, counts and the lock's own name are the same for
-// all who contend for it.
-bool IsOwnerFieldOf(std::string_view value, std::string_view word, std::string_view lock) {
+// As "ann" in "ann:2" or in "17|ann|9:30".
+bool IsFieldOf(std::string_view text, std::string_view word) {
   constexpr std::size_t kSearchedBytesMax = 1024;
-  const std::size_t at = value.substr(0, kSearchedBytesMax).find(word);
-  if (at == std::string_view::npos || IntegerOf(word) || lock.find(word) != std::string_view::npos)
-    return false;
-  const auto is_border = [value](std::size_t place) {
-    return place >= value.size() || std::isalnum(static_cast<unsigned char>(value[place])) == 0;
+  const auto is_border = [text](std::size_t place) {
+    return place >= text.size() || std::isalnum(static_cast<unsigned char>(text[place])) == 0;
   };
-  return is_border(at - 1) && is_border(at + word.size());
+  const std::string_view searched = text.substr(0, word.empty() ? 0 : kSearchedBytesMax);
+  for (std::size_t at = searched.find(word); at < searched.size();
+       at = searched.find(word, at + word.size())) {
+    if (is_border(at - 1) && is_border(at + word.size())) return true;
+  }
+  return false;
+}
+
+// Times, counts and the lock's own name are the same for all who contend for it.
+bool NamesOwnerIn(std::string_view value, std::string_view word, std::string_view lock) {
+  return IsFieldOf(value, word) && !IsFieldOf(lock, word) &&
+         (!IntegerOf(word) || value.starts_with(word));
 }
 
 paxos::Status CannotChange() {
@@ -46,6 +53,11 @@ paxos::Status StoresData(const std::string& what) {
   return Wrong("the script " + what + ", but Quorate keeps only locks");
 }
 
+std::int64_t TimeAsInRedis(paxos::Duration to_deadline, std::chrono::milliseconds unit) {
+  const paxos::Duration padded = paxos::ClockDrift{}.Lengthen(unit);
+  return (std::max(to_deadline, paxos::Duration{}) + padded / 2) / padded;
+}
+
 // ---- what the script knows ------------------------------------------------------------------
 
 paxos::Status ScriptKeys::Admit(const std::string& name, Right right) {
@@ -54,6 +66,8 @@ paxos::Status ScriptKeys::Admit(const std::string& name, Right right) {
   if (const LeaseView& view = LockOf(name).view;
       freed_.contains(name) && !view.is_free && !view.holder)
     return Wrong("the script uses a key after deleting it, but a waiter gets that lock");
+  has_lock_ = has_lock_ || (LockOf(name).form != Form::kCompanion && !LockOf(name).view.is_free &&
+                            !set_.contains(name));
   if (right == Right::kRead) return paxos::Status::Ok();
   if (IsBesideItsLock(name)) rehearsal_.NoteCompared(name);
   return client_.gateway().Permit(client_.steps.caller(), right, name);
@@ -64,17 +78,22 @@ void ScriptKeys::NoteRead(const std::string& name) {
   if (!holder) return;
   const std::string& value = holder->note;
   const auto names_it = [&](std::string_view word) {
-    return word == value || IsOwnerFieldOf(value, word, name) ||
+    return word == value || NamesOwnerIn(value, word, name) ||
            (word.size() >= kIdBytesMin && (value.starts_with(word) || value.ends_with(word)));
   };
-  const auto word = std::ranges::find_if(call_.argv, names_it);
-  if (word != call_.argv.end()) return NoteHolder(name, *word);
+  std::optional<std::string_view> longest;
+  for (const std::string_view word : call_.argv) {
+    if ((!longest || word.size() > longest->size()) && names_it(word)) longest = word;
+  }
+  if (longest) return NoteHolder(name, *longest);
   if (std::ranges::count(call_.keys, value) > 0) NoteHolder(name, value);
 }
 
 void ScriptKeys::NoteHolder(const std::string& name, std::string_view word) {
   rehearsal_.NoteCompared(name);
   proofs_.emplace(name, word);
+  if (LockOf(name).form == Form::kCompanion && IntegerOf(word))
+    return;  // rivals compare epochs too
   const std::optional<LeaseFacts>& lease = LockOf(name).view.lease;
   if (!lease || lease->renewed == paxos::CommandIndex{}) return;
   own_commands_.insert({FirstOfItsCommand(lease->id).value(), lease->renewed.value()});
@@ -86,6 +105,30 @@ bool ScriptKeys::IsBesideItsLock(const std::string& name) const {
   return lease && !proofs_.contains(name) &&
          (own_commands_.contains(FirstOfItsCommand(lease->id).value()) ||
           own_commands_.contains(lease->renewed.value()));
+}
+
+// A short word, such as a mode, may be in the values of two owners.
+bool ScriptKeys::KeepsOwner(const std::string& name, const std::string& value) const {
+  const LeaseView& view = LockOf(name).view;
+  const auto proof = proofs_.find(name);
+  if (proof == proofs_.end() || !view.holder || !view.lease) return false;
+  const std::string& owner = proof->second;
+  const std::string& before = view.holder->note;
+  // A lock without a TTL has its end in its value, which a successor reads and then compares.
+  if (owner == before && view.lease->deadline) return true;
+  const auto is_new_owner = [&](std::string_view word) {
+    return NamesOwnerIn(value, word, name) && !IsFieldOf(before, word);
+  };
+  if (owner.size() >= 2 * kIdBytesMin && IsFieldOf(value, owner)) return true;
+  return IsFieldOf(value, owner) && std::ranges::none_of(call_.argv, is_new_owner);
+}
+
+bool ScriptKeys::HoldsALockBeside(const std::string& name) const {
+  return std::ranges::any_of(seen_, [&](const std::string& other) {
+    const Rehearsal::Lock& lock = LockOf(other);
+    const bool is_new = lock.view.holder && lock.view.holder->token == Token{};
+    return other != name && lock.form != Form::kCompanion && (is_new || proofs_.contains(other));
+  });
 }
 
 const KeyRecord* ScriptKeys::StoredValueOf(const std::string& name) const {
@@ -146,23 +189,23 @@ paxos::Status ScriptKeys::Overwrite(const std::string& name, const std::string& 
   if (!lock.view.holder || !lock.view.lease || lock.form != Form::kPlain ||
       !rehearsal_.CanRewrite(name))
     return CannotChange();
-  // A lock without a TTL has its end in its value, which a successor reads and then compares.
-  const bool has_ttl = lock.view.lease->deadline.has_value();
-  const auto proof = proofs_.find(name);
-  const bool is_named =
-      proof != proofs_.end() && ((has_ttl && proof->second == lock.view.holder->note) ||
-                                 value.find(proof->second) != std::string::npos);
   const bool is_new = lock.view.holder->token == Token{};
-  if (is_named || is_new || IsBesideItsLock(name)) {
+  if (is_new || KeepsOwner(name, value) || IsBesideItsLock(name)) {
     rehearsal_.Rewrite({name, value});
     return ttl ? Do({.verb = Verb::kKeep, .value = value, .ttl = *ttl}, name) : paxos::Status::Ok();
   }
-  if (has_ttl && proof == proofs_.end())
+  // A counter that a script has read and given a TTL is a lock, and must not stop the next holder.
+  const bool is_counter =
+      IntegerOf(value) && IntegerOf(lock.view.holder->note) && HoldsALockBeside(name);
+  if (is_counter) rehearsal_.NoteCompared(name);
+  const std::optional<paxos::LogTime> deadline = lock.view.lease->deadline;
+  if (deadline && !proofs_.contains(name) && !is_counter)
     return Wrong(
         "the script changes the value of a lock that has a TTL, which only its holder may do: read "
         "the value first, and pass it or its owner's id as an argument");
-  if (has_ttl && !ttl)
-    return Wrong("the script gives a lock to another holder, which needs a new TTL");
+  if (deadline && !ttl)
+    ttl = std::max<std::int64_t>(TimeAsInRedis(*deadline - rehearsal_.now(), kMillisecond), 1) *
+          kMillisecond;
   return Do(
       {.verb = Verb::kReplace, .value = value, .ttl = ttl.value_or(kEndless), .replaces_any = true},
       name);
@@ -173,6 +216,8 @@ paxos::Result<std::int64_t> ScriptKeys::Add(const std::string& name, std::int64_
   const KeyRecord* stored = view.is_free && !freed_.contains(name) ? StoredValueOf(name) : nullptr;
   if (stored != nullptr && lockservice::detail::MayBecomeCompanion(*stored))
     rehearsal_.Put({name, stored->bytes});
+  if (!view.is_free && LockOf(name).form != Form::kCompanion && StoredValueOf(name) != nullptr)
+    return Wrong("the script counts in a lock whose name also has a value of another door");
   std::optional<std::int64_t> sum = view.holder ? IntegerOf(view.holder->note) : 0;
   if (!sum || __builtin_add_overflow(*sum, amount, &*sum))
     return Wrong("value is not an integer or out of range");
@@ -216,14 +261,13 @@ paxos::Status ScriptKeys::End() {
     if (stored.ok()) stored = Create(name, lock.view.holder->note, kEndless);
     if (!stored.ok()) return stored;
   }
-  bool has_lock = false;
   for (const std::string& name : seen_) {
     const Rehearsal::Lock& lock = LockOf(name);
     if (lock.form == Form::kHash && lock.view.holder && lock.view.holder->count == 0)
       return StoresData("leaves a hash whose holder has no entry");
-    has_lock = has_lock || lock.form != Form::kCompanion;
+    has_lock_ = has_lock_ || (lock.form != Form::kCompanion && !lock.view.is_free);
   }
-  if (has_lock || !has_created_) return paxos::Status::Ok();
+  if (has_lock_ || !has_created_) return paxos::Status::Ok();
   return StoresData(
       "uses no lock, and makes a key by INCR, without looking whether it is free, or without NX "
       "and without a TTL");

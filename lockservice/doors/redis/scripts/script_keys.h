@@ -27,6 +27,8 @@ namespace lockservice::doors::redis {
 
 // "the script WHAT, but Quorate keeps only locks"
 paxos::Status StoresData(const std::string& what);
+// What is left of the TTL that was asked for, rounded to whole units.
+std::int64_t TimeAsInRedis(paxos::Duration to_deadline, std::chrono::milliseconds unit);
 
 class ScriptKeys {
  public:
@@ -66,6 +68,8 @@ class ScriptKeys {
   paxos::Status Create(const std::string& name, const std::string& value, Ttl ttl);
   paxos::Status Overwrite(const std::string& name, const std::string& value, Ttl ttl);
   [[nodiscard]] bool IsBesideItsLock(const std::string& name) const;
+  [[nodiscard]] bool KeepsOwner(const std::string& name, const std::string& value) const;
+  [[nodiscard]] bool HoldsALockBeside(const std::string& name) const;
   [[nodiscard]] const KeyRecord* StoredValueOf(const std::string& name) const;
 
   Client& client_;
@@ -74,6 +78,7 @@ class ScriptKeys {
   std::set<std::string> seen_;
   std::set<std::string> freed_;
   std::set<std::string> set_;                  // taken without NX
+  bool has_lock_ = false;                      // it has used a key that is held
   bool has_created_ = false;                   // a companion
   std::map<std::string, std::string> proofs_;  // the word by which it has named each holder
   std::set<std::uint64_t> own_commands_;       // that have granted or last renewed those keys

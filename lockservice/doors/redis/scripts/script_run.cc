@@ -16,10 +16,8 @@ std::optional<std::int64_t> TtlAsInRedis(Wording wording, const LockOutcome& out
     return std::nullopt;
   const std::optional<LeaseFacts>& lease = outcome.views.front().lease;
   if (!lease || !lease->deadline) return std::nullopt;
-  const paxos::Duration left = std::max(*lease->deadline - outcome.log_time, paxos::Duration{});
-  const paxos::Duration unit = paxos::ClockDrift{}.Lengthen(
-      wording == Wording::kSecondsLeft ? 1000 * kMillisecond : kMillisecond);
-  return (left + unit / 2) / unit;
+  return TimeAsInRedis(*lease->deadline - outcome.log_time,
+                       wording == Wording::kSecondsLeft ? 1000 * kMillisecond : kMillisecond);
 }
 
 // INCR, DECR, INCRBY and DECRBY. None: it is another command.

@@ -61,6 +61,37 @@ TEST_F(RedisScriptKeysTest, ATakeoverGetsANewToken) {
   EXPECT_GT(HolderOf("k").token, second);
 }
 
+TEST_F(RedisScriptKeysTest, NoSharedWordGivesARivalTheHoldersToken) {
+  Eval(kCount, "write:ann");
+  const Token token = HolderOf("k").token;
+  EXPECT_EQ(CodeOf(Eval("r('get', 'c') r('set', 'k', 'bob', 'px', 9000)", "1")), "-ERR");
+  const std::string preempt =
+      "redis.call('get', 'k') return redis.call('set', 'k', ARGV[1] .. ':' .. ARGV[2], 'keepttl')";
+  EXPECT_EQ(bob_.AskWords({"EVAL", preempt, "1", "k", "write", "bob"}), kOk);
+  EXPECT_GT(HolderOf("k").token, token);
+  EXPECT_EQ(Eval("return 0 + r('pttl', 'k')"), ":9000\r\n");
+}
+
+TEST_F(RedisScriptKeysTest, ACounterCannotStandInForALock) {
+  EXPECT_EQ(CodeOf(Eval("return r('exists', 'c') == 0 and r('incr', 'k') == 1")), "-ERR");
+}
+
+TEST_F(RedisScriptKeysTest, ACounterThatIsALockPassesToTheNextHolder) {
+  const std::string count = kTake + "r('set', 'c', (r('get', 'c') or 0) + 1, 'ex', 999)";
+  Eval(count);
+  Advance(10s);
+  Eval(count, "bob");
+  EXPECT_EQ(HolderOf("c").note, "2");
+}
+
+TEST_F(RedisScriptKeysTest, ACompanionsTtlHoldsUpNeitherARenewalInAFullTableNorARestore) {
+  LockTable small({.leases_max = 2});
+  table_.table.Swap(small);
+  Eval(kTake + "r('setex', 'c', 9, me)");
+  EXPECT_EQ(Eval("return r('expire', 'k', 20) + r('expire', 'c', 99999)"), ":2\r\n");
+  EXPECT_LT(table_.table.LongestLeaseTtl({}), 30s);
+}
+
 TEST_F(RedisScriptKeysTest, AWatchNoticesANewValueAndANewCount) {
   Eval(kCount);
   for (const std::string key : {"k", "c"}) {
