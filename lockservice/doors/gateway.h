@@ -144,6 +144,8 @@ class Gateway {
   [[nodiscard]] virtual KeyFeed feed() const = 0;
   // It has no time limit, and gets kUnavailable if this server is or gets cut off first.
   virtual Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) = 0;
+  // For a wait that a door keeps by itself. At a planned stop it gets what to tell its client.
+  virtual Pending WhenStopping(const OnApplied& /*on_stop*/) { return {}; }
 
   // Calls `then` when it is the turn of the caller's connection. Each kind of work gets a few
   // milliseconds of a turn, for all doors together. The callbacks of reads and of WhenApplied count

@@ -46,8 +46,9 @@ paxos::CommandIndex IndexOf(const Call& call, const KeySpan& span, paxos::Comman
 // What is shown of a lock that has no key, or is lost, can change without a write.
 paxos::CommandIndex IndexOf(const Call& call, const KeyLook& look, paxos::CommandIndex known) {
   if (look.IsLost() || (look.IsHeld() && !look.HasClaim())) return call.feed().applied;
-  return std::max(call.gateway().LastEndsOf(look.name).any,
-                  look.entry ? look.entry->modify_index : IndexOf(call, KeySpan{look.name}, known));
+  const leasing::HoldEnds::Last ends = call.gateway().LastEndsOf(look.name);
+  if (look.entry) return std::max(ends.any, look.entry->modify_index);
+  return std::max({ends.any, ends.keyless, IndexOf(call, KeySpan{look.name}, known)});
 }
 
 void ShowEntry(const Call& call, const std::optional<Entry>& entry, paxos::CommandIndex index) {

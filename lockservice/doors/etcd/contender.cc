@@ -88,10 +88,24 @@ void Contender::LookForRivals() {
 void Contender::WaitFor(const KeyRecord& rival, Then<> then) {
   ticket_ = call_.follower().When(gateway_, {rival.name},
                                   [this, then = std::move(then)](const auto& woken) {
+                                    stop_ = {};
                                     if (!woken.has_value()) return call_.Fail(woken.error());
                                     call_.exchange().Yield(Work::kShort, then);
                                   });
+  stop_ = gateway_.WhenStopping([this](const paxos::Status& why) { GiveUp(why); });
   if (request_.lease != 0 && !std::exchange(watches_lease_, true)) WatchLease();
+}
+
+void Contender::GiveUp(const paxos::Status& why) {
+  ticket_.reset();
+  const KeyRecord* own = keeper_ ? OwnKey() : nullptr;
+  const KeyRecord* rival = FindRival();
+  if (own == nullptr) return call_.Fail(why);
+  if (rival == nullptr) return PutOwnerKey({{own->token, 2}});
+  call_.Edit(GivingWayTo(rival, *own), {}, [this, why](const Edited& edited) {
+    edited.fault == EditFault::kUnmet ? call_.CatchUp([this, why] { GiveUp(why); })
+                                      : call_.Fail(why);
+  });
 }
 
 // An older key of the lock's queue waits for this call, and a rival may wait for that key.
@@ -171,7 +185,8 @@ void Contender::YieldToRivals(const Outcome& outcome) {
       then_(sight.IsLive(lease_) ? outcome : Outcome{lease_});
     });
   }
-  if (MayWaitWith(*own)) {
+  // The key is as old as its token, so a rival that has come since the grant waits for it.
+  if (rival->created < own->created && MayWaitWith(*own)) {
     keeper_ = call_.exchange().caller();
     return WaitFor(*rival, [this, outcome] { YieldToRivals(outcome); });
   }

@@ -44,6 +44,7 @@ class Contender {
   void LookForRivals();
   void WaitFor(const KeyRecord& rival, Then<> then);
   [[nodiscard]] bool MayWaitWith(const KeyRecord& own) const;
+  void GiveUp(const paxos::Status& why);
   void WatchLease();
   void Take();
   void PutOwnerKey(const Taken& taken);
@@ -58,6 +59,7 @@ class Contender {
   const std::string key_ = OwnerKey{request_.name, request_.lease}.Text();
   const KeySpan below_ = KeySpan::OfPrefix(request_.name + '/');
   leasing::KeyFollower::Ticket ticket_;
+  Pending stop_;
   std::optional<Version> asked_;  // when it first looked for rivals, after catching up
   std::optional<Version> found_;  // the rivals after it do not keep it from taking the lock
   bool lacks_key_ = !IsName(key_);

@@ -111,7 +111,8 @@ class Transaction {
           walk(list->span, past != translation_.pasts().end() ? past->second : Revision{});
       // The recipes of locks ask for the first or the last of many waiters.
       const bool shows_one = (list->limit == 1 || !list->span.end) && steps.size() <= 2 * kFewSteps;
-      if (list->detail != KeyDetail::kOnlyCount && !shows_one) cost.answer += bytes;
+      const std::size_t most = list->limit == 0 ? bytes : list->limit * kValueBytesMax;
+      if (list->detail != KeyDetail::kOnlyCount && !shows_one) cost.answer += std::min(bytes, most);
     }
     return cost;
   }

@@ -49,7 +49,6 @@ class Watches {
     Revision seen{};                        // it has been told all up to here
     leasing::KeyFollower::Ticket ticket{};  // unless it is due
     // ---- for the holders that have no key
-    Revision start = seen;
     paxos::CommandIndex told{};  // the last end that it has been told of, or need not know
     bool is_pausing = false;
   };
@@ -79,23 +78,28 @@ class Watches {
     watchers_[id] = {
         asked, span,
         asked.start_revision > 0 ? RevisionOf(asked.start_revision - 1) : call_.feed().revision};
-    if (asked.start_revision > 0) {
-      PauseIfRepeated(id);
-    } else {
-      watchers_[id].start = {};
-      watchers_[id].told = call_.feed().applied;
-    }
+    watchers_[id].told = call_.feed().applied;
+    if (asked.start_revision > 0) LookForMissedEnd(id);
     share_.Resize(watchers_.size());
     call_.Stream(WatchResponse{call_.Head(), id, true});
     MakeDue(id);
   }
 
-  // Until the next revision is drawn, a client that watches again after such a DELETE looks like
-  // one that has missed it. It is told again, but must not spin.
-  void PauseIfRepeated(std::int64_t id) {
-    constexpr std::chrono::milliseconds kPause{250};
+  // If the lock has been taken again, the end of that grant wakes the client, which may be its
+  // holder.
+  void LookForMissedEnd(std::int64_t id) {
     Watcher& watcher = watchers_.at(id);
-    if (watcher.start < call_.feed().revision || !UntoldEndOf(watcher)) return;
+    const std::string& name = watcher.span.first;
+    if (watcher.span.end) return;
+    const leasing::HoldEnds::Last last = call_.gateway().LastEndsOf(name);
+    if (last.keyless == paxos::CommandIndex{} || last.revision < watcher.seen ||
+        last.any > last.keyless || call_.Glance(name).value_or(leasing::Sight{}).holder)
+      return;
+    watcher.told = {};
+    // Until the next revision is drawn, a client that watches again after such a DELETE looks like
+    // one that has missed it. It is told again, but must not spin.
+    if (watcher.seen < call_.feed().revision) return;
+    constexpr std::chrono::milliseconds kPause{250};
     watcher.is_pausing = true;
     call_.exchange().After(kPause, [this, id] {
       if (watchers_.contains(id) && std::exchange(watchers_.at(id).is_pausing, false)) MakeDue(id);
@@ -175,7 +179,8 @@ class Watches {
       work += event.key().weight() + (event.before ? event.before->weight() : 0);
     }
     if (!has_more) watcher.seen = std::max(watcher.seen, feed.revision);
-    if (end && !has_more && !watcher.is_pausing)
+    if (watcher.seen > feed.revision) watcher.told = feed.applied;  // it has yet to begin
+    if (end && *end > watcher.told && !has_more && !watcher.is_pausing)
       TellOfEnd(*end, feed.store.Find(KeySpace::kFlat, watcher.span.first), watcher, response);
     if (!response.events.empty()) {
       response.header = call_.Head(watcher.seen);
@@ -189,7 +194,7 @@ class Watches {
     if (watcher.span.end || std::ranges::count(watcher.asked.filters, WatchFilter::kNoDelete) > 0)
       return std::nullopt;
     const leasing::HoldEnds::Last last = call_.gateway().LastEndsOf(watcher.span.first);
-    if (last.keyless <= watcher.told || last.revision < watcher.start) return std::nullopt;
+    if (last.keyless <= watcher.told) return std::nullopt;
     return last.keyless;
   }
 

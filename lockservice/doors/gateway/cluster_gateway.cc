@@ -258,6 +258,12 @@ Pending ClusterGateway::WhenApplied(paxos::CommandIndex index, OnApplied on_appl
   return {*this, last_id_};
 }
 
+Pending ClusterGateway::WhenStopping(const OnApplied& on_stop) {
+  at_stop_.emplace(++last_id_, on_stop);
+  wants_turn_ = wants_turn_ || is_stopping_;
+  return {*this, last_id_};
+}
+
 Pending ClusterGateway::Yield(const Caller& caller, Work work, std::function<void()> then) {
   WorkQueue& queue = work == Work::kLong ? long_work_ : short_work_;
   queue.Add({++last_id_, paxos::Crc32c(caller.remote)}, std::move(then));
@@ -266,7 +272,9 @@ Pending ClusterGateway::Yield(const Caller& caller, Work work, std::function<voi
 
 // A call stays until it is answered: it counts towards the bounds, and its grant may have to go.
 void ClusterGateway::Forget(std::uint64_t id) {
-  if (awaiting_.Remove(id) || short_work_.Remove(id) || long_work_.Remove(id)) return;
+  if (at_stop_.erase(id) > 0 || awaiting_.Remove(id) || short_work_.Remove(id) ||
+      long_work_.Remove(id))
+    return;
   const auto found = paxos::detail::FindFromEnds(asked_, id);
   if (found == asked_.end()) return;
   Asked& asked = found->second;
@@ -352,7 +360,7 @@ bool ClusterGateway::IsIdle() const {
   const auto is_awaited = [](const auto& each) {
     return each.second.kind != Kind::kWatch && (each.second.on_reply || each.second.on_read);
   };
-  return std::ranges::none_of(asked_, is_awaited) &&
+  return std::ranges::none_of(asked_, is_awaited) && at_stop_.empty() &&
          std::min(short_work_.next_wakeup(), long_work_.next_wakeup()) == paxos::kNever &&
          awaiting_.UpTo(std::max(heard_, server_.applied())).empty();
 }
@@ -439,6 +447,8 @@ paxos::Instant ClusterGateway::OnTurn(paxos::Instant now) {
   FollowQuorum();
   FollowRules();
   is_calling_back_ = true;
+  while (is_stopping_ && !at_stop_.empty())
+    at_stop_.extract(at_stop_.begin()).mapped()(WaitIsOver());
   FollowApplied();
   short_work_.EndTurn();
   long_work_.EndTurn();

@@ -64,6 +64,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   }
   [[nodiscard]] KeyFeed feed() const override;
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override;
+  Pending WhenStopping(const OnApplied& on_stop) override;
   Pending Yield(const Caller& caller, Work work, std::function<void()> then) override;
   void CountBusy(Door door) override { ++CountsOf(door).busy; }
   void CountGrant(Door door, paxos::Duration waited) override;
@@ -158,6 +159,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   std::vector<std::pair<std::uint64_t, paxos::Result<OperationReply>>> refusals_;  // of this turn
   PermittedWaits permitted_waits_{access_};
   AppliedWaits awaiting_;
+  std::map<std::uint64_t, OnApplied> at_stop_;
   WorkQueue short_work_{platform_, {std::chrono::milliseconds{3}, limits_.tasks_per_turn_max}};
   WorkQueue long_work_{
       platform_,

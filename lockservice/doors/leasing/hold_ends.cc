@@ -48,14 +48,16 @@ void HoldEnds::Hear(const KeyFeed& feed, const Event& event) {
   const auto changes = feed.history.ForWatchers({});
   const auto first =
       std::ranges::lower_bound(changes.begin(), changes.end(), index, {}, &KeyEvent::version);
-  const auto behind = std::ranges::upper_bound(first, changes.end(), index, {}, &KeyEvent::version);
-  const auto is_its_key = [&event](const KeyEvent& change) {
-    const KeyRecord* key = change.before.get();
-    return key != nullptr && key->token == event.token && key->space == KeySpace::kFlat && key->tie;
-  };
+  if (std::exchange(keyed_at_, index) != index) {
+    keyed_.clear();
+    for (auto change = first; change != changes.end() && change->version == index; ++change) {
+      const KeyRecord* key = change->before.get();
+      if (key != nullptr && key->space == KeySpace::kFlat && key->tie) keyed_.insert(key->token);
+    }
+  }
   const bool is_forgotten =
       first == changes.begin() && feed.history.forgotten_here() > newest_token_;
-  if (!is_forgotten && event.mode != Mode::kEtcdRecipe && std::none_of(first, behind, is_its_key)) {
+  if (!is_forgotten && event.mode != Mode::kEtcdRecipe && !keyed_.contains(event.token)) {
     last.keyless = index;
     last.revision =
         std::max(newest_token_, first == changes.begin() ? Revision{} : std::prev(first)->revision);

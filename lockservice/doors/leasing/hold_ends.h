@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <set>
 #include <string>
 #include <unordered_map>
 
@@ -40,6 +41,8 @@ class HoldEnds {
 
   EventPosition heard_{};
   Token newest_token_{};
+  paxos::CommandIndex keyed_at_{};
+  std::set<Token> keyed_;  // the grants whose keys that command has changed
   ByLock newer_;
   ByLock older_;
 };

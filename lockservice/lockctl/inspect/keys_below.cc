@@ -22,8 +22,9 @@ Answer<ValueViews> AskAboutKeysBelow(Cluster& cluster, const std::string& name,
   for (const HoldView& hold : lock.holds) shown.insert(hold.holder.session);
   for (const WaitView& waiter : lock.waiters) shown.insert(waiter.session);
   std::erase_if(keys.values, [&](const ValueView& key) {
-    const bool is_child = key.name.find('/', prefix.size()) == std::string::npos;
-    return is_child && (shown.contains(key.session) || key.name.starts_with(prefix + "waits-"));
+    const bool is_id =
+        key.name.find_first_not_of("0123456789abcdef", prefix.size()) == std::string::npos;
+    return (is_id && shown.contains(key.session)) || key.name.starts_with(prefix + "waits-");
   });
   if (keys.values.size() > kShownMax) {
     keys.values.resize(kShownMax);

@@ -317,6 +317,16 @@ TEST_F(GrpcTest, AClientThatDoesNotReadHoldsOneLongAnswerAndOnlyForAWhile) {
   EXPECT_EQ(budget.used(), 0U);
 }
 
+TEST_F(GrpcTest, ASmallListingPassesSlowReadersAtItsOwnAddress) {
+  Budget& budget = rig_.gateway.budgets().http_bytes;
+  budget.SetLimit(3'000'000);
+  WriteTenLargeValues('v');
+  std::list<Peer> slow;
+  while (slow.size() < 20) slow.emplace_back(rig_).Begin(kRange, RangeRequest{"k", "l"});
+  EXPECT_GT(budget.used(), budget.limit() / 2);
+  EXPECT_EQ(peer_.StatusOf(peer_.Begin(kRange, RangeRequest{"k0", "k2"})), "0");
+}
+
 TEST_F(GrpcTest, RenewalsEndWithTheirLastAnswer) {
   const std::size_t grant = peer_.Begin("/etcdserverpb.Lease/LeaseGrant", GrantRequest{10});
   const OneLease lease{peer_.Take<LeaseResponse>(grant).at(0).id};
