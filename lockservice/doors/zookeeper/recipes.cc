@@ -43,10 +43,11 @@ bool EndsInAnotherWord(std::string_view stem) {
   return word == "block" || word == "clock" || word == "unlock" || word == "deadlock";
 }
 
+constexpr std::string_view kOfAnId = "0123456789abcdefABCDEF-";
+
 // A hand-written recipe may filter by its own stem, so the placeholder copies that. But a client
 // looks for its node by an id after a lost connection, and must not find the placeholder.
-std::string StemOfPlaceholder(std::string stem) {
-  constexpr std::string_view kOfAnId = "0123456789abcdefABCDEF-";
+std::string StemOfPlaceholder(std::string stem, std::string_view signs_of_id = kOfAnId) {
   constexpr std::size_t kIdBytesMin = 12;
   for (std::size_t at = 0; at < stem.size(); ++at) {
     const std::size_t end = std::min(stem.find_first_not_of(kOfAnId, at), stem.size());
@@ -54,7 +55,7 @@ std::string StemOfPlaceholder(std::string stem) {
     if (at > 0 && std::isalpha(static_cast<unsigned char>(stem[at - 1])) != 0 &&
         stem.find('-', at) < at + 5)
       at = stem.find('-', at);
-    const bool is_id = end >= at + kIdBytesMin;
+    const bool is_id = end >= at + kIdBytesMin && stem.find_first_of(signs_of_id, at) < end;
     for (; at < end; ++at) {
       if (is_id && stem[at] != '-') stem[at] = '0';
     }
@@ -174,13 +175,19 @@ std::optional<std::string> AliasOf(const KeyRecord& placeholder, const KeyRecord
       contender.name.substr(parent, contender.name.size() - parent - kSequenceDigits);
   if (lockservice::detail::IsNamedByALibrary(stem)) return std::nullopt;
   const std::string lock = LockOf(contender.name);
-  const std::string without_ids = StemOfPlaceholder(stem);
-  std::string alias = contender.name.substr(0, parent) +
-                      AsOfAWriter(WithWordsOfLock(without_ids, stem, lock),
-                                  WithoutNumberedWords(without_ids), lock) +
-                      placeholder.name.substr(placeholder.name.size() - kSequenceDigits);
-  if (alias == placeholder.name) return std::nullopt;
-  return alias;
+  const std::string without_ids =
+      WithoutSessionId(StemOfPlaceholder(stem, "abcdefABCDEF"), contender.lease);
+  const std::string beginning =
+      contender.name.substr(0, parent) +
+      AsOfAWriter(WithWordsOfLock(without_ids, stem, lock),
+                  WithoutNumberedWords(StemOfPlaceholder(without_ids)), lock);
+  if (placeholder.name.starts_with(beginning)) return std::nullopt;
+  return fmt::format("{}{:010}", beginning, SequenceOf(contender.name) - 1);
+}
+
+std::int64_t SequenceOf(std::string_view name) {
+  return NumberInValue(name.substr(name.size() - std::min(name.size(), kSequenceDigits)))
+      .value_or(-1);
 }
 
 bool MayBeContender(std::string_view name) {

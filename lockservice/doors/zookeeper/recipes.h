@@ -19,8 +19,12 @@ std::string LockOf(std::string_view name);
 std::optional<KeyClaim> ClaimOfContender(std::string_view beginning, LeaseId session = {});
 // A number in a contender's name can be its client's id, which the placeholder must lack, or what
 // the recipe filters by, which it must have. So the contender's session sees the placeholder under
-// a second name too, its *alias*, which has those numbers. None: the two names would be equal.
+// a second name too, its *alias*, which has those numbers. Its sequence number is the one before
+// the contender's, so a client that takes it for its own node still waits for the placeholder.
+// None: the two names would be equal.
 std::optional<std::string> AliasOf(const KeyRecord& placeholder, const KeyRecord& contender);
+// -1: the name ends in no number.
+std::int64_t SequenceOf(std::string_view name);
 bool MayBeContender(std::string_view name);
 
 }  // namespace lockservice::doors::zookeeper

@@ -84,7 +84,8 @@ Tree::Found Tree::Find(const std::string& name, KeyDetail detail) const {
       gateway_.PeekKeys(caller_, {KeySpace::kTree, {.span = {name}, .detail = detail}});
   if (!page.has_value()) return {VerdictOf(page.error())};
   if (!page->keys.empty()) return {{}, std::move(page->keys.front())};
-  if (const KeyRecord* placeholder = PlaceholderBehind(name)) return {{}, *placeholder};
+  if (const KeyRecord* placeholder = PlaceholderBehind(gateway_.feed().store, name))
+    return {{}, *placeholder};
   return name.empty() ? Found{{}, BuiltInNode(name)} : Found{{Code::kNoNode}};
 }
 
@@ -107,17 +108,21 @@ void Tree::AddAliases(LeaseId session, std::vector<KeyRecord>& children) const {
   }
 }
 
-const KeyRecord* Tree::PlaceholderBehind(const std::string& alias) const {
-  const lockservice::detail::KeyStore& store = gateway_.feed().store;
-  if (store.placeholders().empty() || alias.size() < kSequenceDigits) return nullptr;
-  const std::string lock = LockOf(alias);
-  const std::string number = alias.substr(alias.size() - kSequenceDigits);
-  const auto end = store.placeholders().upper_bound(
-      {lock, Mode::kZooKeeperRecipe, paxos::CommandIndex{UINT64_MAX}});
-  for (auto at = store.placeholders().lower_bound({lock, Mode::kZooKeeperRecipe, {}}); at != end;
-       ++at) {
+// An alias has the number of its placeholder, or the next one.
+const KeyRecord* PlaceholderBehind(const lockservice::detail::KeyStore& store,
+                                   const std::string& alias) {
+  const std::int64_t number = SequenceOf(alias);
+  if (number < 0 || alias.size() < kSequenceDigits) return nullptr;
+  const std::optional<KeyClaim> claim =
+      ClaimOfContender(alias.substr(0, alias.size() - kSequenceDigits));
+  if (!claim) return nullptr;
+  const auto& all = store.placeholders();
+  const auto end =
+      all.upper_bound({claim->lock, Mode::kZooKeeperRecipe, paxos::CommandIndex{UINT64_MAX}});
+  for (auto at = all.lower_bound({claim->lock, Mode::kZooKeeperRecipe, {}}); at != end; ++at) {
     const KeyRecord& placeholder = *at->second;
-    if (!placeholder.tie || !placeholder.name.ends_with(number)) continue;
+    if (SequenceOf(placeholder.name) > number) break;
+    if (!placeholder.tie || SequenceOf(placeholder.name) + 1 < number) continue;
     const KeyRecord* contender = store.FindWaiting(placeholder.tie->asked);
     if (contender != nullptr && AliasOf(placeholder, *contender) == alias) return &placeholder;
   }

@@ -27,6 +27,10 @@ bool IsBuiltIn(std::string_view name);
 // `data_size` is apart, since the result of a put comes without the bytes.
 void WriteStat(Writer& out, const KeyRecord& node, std::size_t data_size);
 
+// Null: the name is no alias (recipes.h).
+const KeyRecord* PlaceholderBehind(const lockservice::detail::KeyStore& store,
+                                   const std::string& alias);
+
 class Tree {
  public:
   struct Found {
@@ -55,8 +59,6 @@ class Tree {
   void AddAliases(LeaseId session, std::vector<KeyRecord>& children) const;
 
  private:
-  // Null: the name is no alias.
-  [[nodiscard]] const KeyRecord* PlaceholderBehind(const std::string& alias) const;
   [[nodiscard]] Found Find(const std::string& name, KeyDetail detail) const;
   Verdict List(ReadKeys read, std::vector<KeyRecord>& nodes) const;
 

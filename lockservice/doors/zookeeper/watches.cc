@@ -1,9 +1,10 @@
 #include "lockservice/doors/zookeeper/watches.h"
 
+#include <set>
 #include <utility>
 #include <vector>
 
-#include "lockservice/doors/zookeeper/recipes.h"
+#include "lockservice/doors/zookeeper/tree.h"
 
 namespace lockservice::doors::zookeeper {
 
@@ -81,6 +82,7 @@ void Watches::Look() {
   }
   told_ = 0;
   told_beyond_.clear();
+  std::set<std::string> with_aliases;
   for (const lockservice::detail::KeyEvent& event : feed.history.ForWatchers(after)) {
     const KeyRecord& key = event.key();
     if (key.space != KeySpace::kTree) continue;
@@ -88,27 +90,29 @@ void Watches::Look() {
       Tell(EventType::kDataChanged, key.name);
     } else {
       Tell(event.after ? EventType::kCreated : EventType::kDeleted, key.name);
-      if (!event.after && key.kind == KeyKind::kPlaceholder) TellOfAlias(key);
+      if (!event.after && key.kind == KeyKind::kPlaceholder)
+        with_aliases.emplace(ParentOf(key.name));
       Tell(EventType::kChildrenChanged, ParentOf(key.name));
     }
   }
+  for (const std::string& parent : with_aliases) TellOfAliases(parent);
 }
 
-// The contender that gave the alias its name may be gone too, so this goes by the number.
-void Watches::TellOfAlias(const KeyRecord& placeholder) {
-  const std::string_view name = placeholder.name;
-  const std::string_view number = name.substr(name.size() - kSequenceDigits);
-  if (name.find("/held-at-another-door-") != std::string_view::npos) return;
-  const KeySpan siblings = KeySpan::OfChildren(std::string(ParentOf(name)));
-  std::vector<std::string> aliases;
-  for (auto at = by_name_.lower_bound(siblings.first);
-       at != by_name_.end() && siblings.Contains(at->first); ++at) {
-    const std::string& watched = at->first;
-    if (watched.ends_with(number) && watched != name && ParentOf(watched) == ParentOf(name) &&
-        MayBeContender(watched) && gateway_.feed().store.Find(KeySpace::kTree, watched) == nullptr)
-      aliases.push_back(watched);
+// A data watch is only set on what exists, and those of stored nodes that are gone have fired.
+void Watches::TellOfAliases(const std::string& parent) {
+  const lockservice::detail::KeyStore& store = gateway_.feed().store;
+  const KeySpan below = KeySpan::OfChildren(parent);
+  std::vector<std::string> gone;
+  for (auto at = by_name_.lower_bound(below.first);
+       at != by_name_.end() && below.Contains(at->first); ++at) {
+    const std::string& name = at->first;
+    if (ParentOf(name) != parent || IsBuiltIn(name) || store.Find(KeySpace::kTree, name) != nullptr)
+      continue;
+    Audience audience;
+    Gather(name, kDataWatch, audience);
+    if (!audience.empty() && PlaceholderBehind(store, name) == nullptr) gone.push_back(name);
   }
-  for (const std::string& alias : aliases) Tell(EventType::kDeleted, alias);
+  for (const std::string& alias : gone) Tell(EventType::kDeleted, alias);
 }
 
 // A connection gets one notification, however many of its watches the change meets.

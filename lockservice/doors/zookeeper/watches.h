@@ -81,7 +81,7 @@ class Watches {
 
   void Await();
   void Tell(EventType type, std::string_view name);
-  void TellOfAlias(const KeyRecord& placeholder);
+  void TellOfAliases(const std::string& parent);
   void Gather(std::string_view name, WatchKinds kinds, Audience& audience) const;
   void Unlist(Own& own, std::string_view name);
 

@@ -333,12 +333,13 @@ class Editor {
     key.tie = {claim.lock, mode, now.index, claim.is_guarded && is_disputed};
     waits_ = !lock.queue().empty() || !lock.Fits(*request_, request_->claim());
     key.token = waits_ ? Token{} : revision_;
-    if (waits_) return PutPlaceholder(claim.placeholder, *key.tie);
+    if (waits_) return PutPlaceholder(claim.placeholder, key.name, *key.tie);
     Claims(keys_, locks_).ErasePlaceholdersUpTo(*key.tie, [this] { return revision_; });
     return EditFault::kNone;
   }
 
-  EditFault PutPlaceholder(const std::string& beginning, const KeyTie& tie) {
+  EditFault PutPlaceholder(const std::string& beginning, std::string_view of_key,
+                           const KeyTie& tie) {
     const Revision revision = revision_.prev();
     KeyRecord placeholder =
         NewKey(edit_.space == KeySpace::kTree ? Numbered(beginning)
@@ -347,6 +348,14 @@ class Editor {
     placeholder.kind = KeyKind::kPlaceholder;
     placeholder.tie = {tie.lock, tie.mode, tie.asked};
     keys_.Put(std::move(placeholder), revision, {});
+    // A placeholder that has zeros in place of its key's digits leaves a number for its alias
+    // (doors/zookeeper/recipes.h).
+    if (edit_.space == KeySpace::kTree && keys_.now().levels.machine >= kForceLevel &&  // [U1]
+        std::ranges::count(beginning, '0') > std::ranges::count(of_key, '0')) {
+      KeyRecord parent = *keys_.Find(KeySpace::kTree, ParentOf(beginning));
+      ++parent.tree.creations;
+      keys_.Amend(std::move(parent));
+    }
     return EditFault::kNone;
   }
 

@@ -149,7 +149,7 @@ lockservice::KeyClaim KeyOperations::ClaimFor(const std::string& name) {
     claim.lock = hold.claim.name;
     claim.token = hold.holder.token;
   } else if (In16(4)) {
-    claim.placeholder = name + "w";
+    claim.placeholder = name + (name.size() % 2 == 0 ? "w" : "0");
   } else if (In16(4)) {
     claim.lock_delay = kTermMax / 4;
   }

@@ -263,10 +263,14 @@ class EditSpec {
     const std::string digits = std::to_string(parent == nullptr ? 0 : parent->tree.creations);
     std::string name = path + std::string(10 - digits.size(), '0') + digits;
     if (!locks_.KnowsContenders() || keys_.Find(KeySpace::kTree, name) == nullptr) return name;
-    KeySpec::Keys skipped = keys_.all();
-    skipped.at({KeySpace::kTree, path.substr(0, path.rfind('/'))}).tree.creations += step;
-    keys_.Restore(skipped);
+    SkipNumbers(path, step);
     return InSequence(path, 2 * step);
+  }
+
+  void SkipNumbers(const std::string& path, std::uint64_t count) {
+    KeySpec::Keys skipped = keys_.all();
+    skipped.at({KeySpace::kTree, path.substr(0, path.rfind('/'))}).tree.creations += count;
+    keys_.Restore(skipped);
   }
 
   // ---- claims (S34)
@@ -320,6 +324,9 @@ class EditSpec {
     placeholder.tie = key.tie;
     placeholder.tie->is_guarded = false;
     events_.insert(events_.begin(), keys_.Store(placeholder, revision_.prev(), {}));
+    const bool has_alias = std::ranges::count(beginning, '0') > std::ranges::count(key.name, '0');
+    if (edit_.space == KeySpace::kTree && has_alias && keys_.HasAliases())
+      SkipNumbers(beginning, 1);
     news_.push_back(KeyChange::kClaimWaits);
     return EditFault::kNone;
   }

@@ -49,6 +49,7 @@ class KeySpec {
   // ---- what it is like
   // Otherwise there are only values, and no history.
   [[nodiscard]] bool HasRevisions() const { return now_.levels.machine >= 5; }  // U1
+  [[nodiscard]] bool HasAliases() const { return now_.levels.machine >= 8; }    // U1
   [[nodiscard]] const Keys& all() const { return keys_; }
   [[nodiscard]] const Key* Find(KeySpace space, const std::string& name) const;
   // The flat ones first, and then by depth and name.

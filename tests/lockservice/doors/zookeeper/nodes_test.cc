@@ -99,9 +99,9 @@ TEST_F(ZooKeeperNodesTest, S34_AWaiterSeesItsPlaceholderWithAndWithoutItsNumbers
   const auto held = std::get<Taken>(*rig.gateway.Native(Take{{Claim{"/a"}}}));
   one.Ask(Create("/a"));
   one.Ask(Create("/a/4711-lock-", "", kContender));
-  const std::string alias = "4711-lock-0000000000";
+  const std::string alias = "4711-lock-0000000001";
   EXPECT_EQ(one.Ask(GetChildren("/a")).Texts(),
-            (Texts{"0000-lock-0000000000", "4711-lock-0000000001", alias}));
+            (Texts{"0000-lock-0000000000", "4711-lock-0000000002", alias}));
   EXPECT_EQ(one.Ask(GetData("/a/" + alias, Watching::kYes)).code, Code::kOk);
 
   rig.gateway.Native(Give{{Claim{"/a"}}, {}, held.token});
