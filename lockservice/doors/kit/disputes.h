@@ -34,8 +34,9 @@ class Disputes {
   // room for only so many different warnings.
   void Report(const DoorContext& context, Door door, const std::string& lock);
   // A door asks this before it leaves a refusal uncontested, because the connection looks late. The
-  // connections of a pool can look so for ever, so of two such refusals the second is contested.
-  bool MayTakeForLate(const std::string& lock);
+  // connections of a pool can look so for ever, so only every second `expired` grant of a lock
+  // counts.
+  bool MayTakeForLate(const std::string& lock, LeaseId expired);
   [[nodiscard]] std::uint64_t CountOf(Door door) const {
     return counts_.contains(door) ? counts_.at(door) : 0;
   }
@@ -43,7 +44,7 @@ class Disputes {
  private:
   bool refuses_ = true;
   std::map<Door, std::uint64_t> counts_;
-  std::set<std::string> taken_for_late_;
+  std::map<std::string, LeaseId> taken_for_late_;
   std::set<std::string> named_;
   paxos::Instant named_since_{};
 };

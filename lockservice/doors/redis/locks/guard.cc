@@ -35,7 +35,7 @@ bool ReportDisputes(const DoorContext& context, const Caller& caller, const OwnG
       disputed, [&grants](const std::string& name) { return grants.Find(name) != nullptr; });
   return taken == disputed.end() ||
          !MayHaveExpired(context.gateway, caller, *taken, grants.Find(*taken)->lease) ||
-         !disputes.MayTakeForLate(*taken);
+         !disputes.MayTakeForLate(*taken, grants.Find(*taken)->lease);
 }
 
 // [U1] A lease that knows its last renewal proves that all servers know the call.

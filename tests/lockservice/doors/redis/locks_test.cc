@@ -217,6 +217,16 @@ TEST_F(RedisSuccessorTest, ALateClientIsRefusedAlsoIfTheOneBeforeItWasLate) {
   EXPECT_EQ(CodeOf(bob_.Ask("DEL k")), "-ERR");
 }
 
+TEST_F(RedisSuccessorTest, TwoConnectionsThatFreeEachOthersLocksAreNotRefusedForEver) {
+  std::string answer;
+  for (int round = 0; round < 3; ++round) {
+    Advance(std::chrono::hours{1});
+    ASSERT_EQ((round % 2 == 0 ? ann_ : bob_).Ask("SET k v NX PX 1000"), kOk);
+    answer = (round % 2 == 0 ? bob_ : ann_).Ask("DEL k");
+  }
+  EXPECT_EQ(answer, kOne);
+}
+
 TEST_F(RedisSuccessorTest, AClientIsStillKnownToBeLateAfterItHasTriedToExtendOrToFreeByValue) {
   bob_.Ask("SET k b NX PX 1000");
   ann_.Ask("PEXPIRE k 10\r\nSET k a XX PX 1000\r\nDELIFEQ k a");
