@@ -59,6 +59,10 @@ void DoorClient::Think(Instant now) {
     if (random_.Chance(1, 2)) lurks_until_ = wakeup_ + seconds{4};
     return;
   }
+  if (options_.races && attempt_ && !is_holding_ && !is_winding_down_ && failures_ <= 1) {
+    wakeup_ = now + wires_.DrawTimeToBeat(random_, milliseconds{300});
+    return;
+  }
   Duration mean = options_.think_mean * (1 + std::min(failures_, 4));
   if (failures_ == 0 && (next_step_ || random_.Chance(3, 4))) mean /= 20;
   wakeup_ = is_done_ ? kNever : now + Exponential(random_.Next(), mean);

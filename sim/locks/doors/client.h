@@ -25,6 +25,7 @@ struct DoorClientOptions {
   Blindness blindness = Blindness::kNone;
   bool deletes_by_name = false;         // at the doors of etcd and Consul
   bool names_nodes_as_curator = false;  // otherwise ZooKeeper's door does not know the recipe
+  bool races = false;                   // clients without a lock send at the same moments
 };
 
 // It is also a path of ZooKeeper.

@@ -18,6 +18,8 @@ DoorWorld::DoorWorld(Cluster& cluster, LockJudge& judge, Duration clock_slack, C
   options_.blindness = static_cast<Blindness>(random.Below(3));
   options_.deletes_by_name = random.Chance(1, 3);
   options_.names_nodes_as_curator = random.Chance(1, 2);
+  options_.races = cluster.chance().Of(Subject::kWorkload, 38).Chance(1, 4);
+  if (options_.races) options_.names = 1 + options_.names / 4;
   if (cluster.swarm().classes.Has(FaultClass::kTinyKnobs))
     limits_ = {.bytes_max = LogUniform(random, 2048, 8192),
                .waits_per_lane_max = 1,

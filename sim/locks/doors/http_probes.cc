@@ -1,10 +1,9 @@
-// The probes of the HTTP port: etcd's two streams, and the check of a token.
+// The probes of the HTTP port: etcd's two streams, the check of a token, and disputed keys.
 #include <fmt/format.h>
 
 #include <map>
 
-#include "sim/locks/doors/http.h"
-#include "sim/locks/doors/probe.h"
+#include "sim/locks/doors/calling_probe.h"
 
 namespace paxos::sim {
 namespace {
@@ -233,6 +232,86 @@ class TokenProbe final : public DoorProbe {
   lockservice::Token token_{};
 };
 
+// [INV-36] At the doors of etcd and Consul, one crash costs one refusal. The holders of a name of
+// the probe's own free it by a plain delete. The first of them crashes, and so do some others.
+class KeyDisputeProbe final : public CallingProbe {
+ public:
+  using CallingProbe::CallingProbe;
+
+ private:
+  void Begin() override {
+    name_ = NewName("disputed");
+    is_at_etcd_ = random().Chance(1, 3);
+    has_level_ = HasLevel(lockservice::kForceLevel);  // U1
+    holders_ = 0;
+    StayFor(seconds{12});
+    TakeWhenFree();
+  }
+
+  void TakeWhenFree() {
+    if (!spec().HoldsOn(name_).empty()) return After(milliseconds{200}, [this] { TakeWhenFree(); });
+    follows_refusal_ = std::exchange(is_refused_, false);
+    Call(is_at_etcd_ ? EtcdGrantOf(seconds{1}) : DrawSession(), [this](const HttpAnswer& opened) {
+      lease_ = opened.Needed("/ID");
+      Call(is_at_etcd_ ? EtcdTryOf(name_, lease_)
+                       : HttpRequestOf("PUT /v1/kv/" + name_ + "?acquire=" + lease_, lease_),
+           [this](const HttpAnswer& tried) {
+             if (!tried.Says("true")) return Leave();
+             ++holders_ == 1 || random().Chance(1, 4) ? TakeWhenFree() : Delete();
+           });
+    });
+  }
+
+  std::string DrawSession() {
+    const int delay = random().Chance(1, 2) ? 0 : 100;
+    return HttpRequestOf("PUT /v1/session/create",
+                         fmt::format(R"({{"LockDelay":"{}ms","Behavior":"{}","TTL":"1s"}})", delay,
+                                     random().Chance(1, 2) ? "release" : "delete"));
+  }
+
+  // Under faults, the door may fail to record its refusal before the lock expires.
+  void Delete() {
+    Call(is_at_etcd_ ? HttpRequestOf("POST /v3/kv/deleterange", R"({"key":)" + Quoted(name_) + "}")
+                     : HttpRequestOf("DELETE /v1/kv/" + name_),
+         [this](const HttpAnswer& answer) {
+           is_refused_ = answer.status == 501;
+           if (has_level_ && IsCalm()) {
+             PAXOS_CHECK("INV-36", !is_refused_ || follows_crash_, name_, is_at_etcd_);
+             if (follows_refusal_) CountJudged();
+           }
+           if (!is_refused_ || random().Chance(1, 2)) return EndLease();
+           Call(LeaseRequestOf("keepalive", "renew"),
+                [this](const auto& /*renewed*/) { EndLease(); });
+         },
+         {.other_status = 501});
+  }
+
+  void EndLease() {
+    if (random().Chance(1, 2)) return TakeWhenFree();
+    Call(LeaseRequestOf("revoke", "destroy"), [this](const auto& /*ended*/) { TakeWhenFree(); });
+  }
+
+  std::string LeaseRequestOf(const std::string& at_etcd, const std::string& at_consul) const {
+    return is_at_etcd_ ? HttpRequestOf("POST /v3/lease/" + at_etcd, R"({"ID":)" + lease_ + "}")
+                       : HttpRequestOf("PUT /v1/session/" + at_consul + "/" + lease_);
+  }
+
+  void OnChange(const lockservice::Event& event) override {
+    if (event.name == name_ && EndsHold(event.change))
+      follows_crash_ = event.change != lockservice::Change::kReleased && !is_refused_;
+  }
+
+  std::string name_;
+  std::string lease_;
+  std::uint64_t holders_ = 0;
+  bool is_at_etcd_ = false;
+  bool has_level_ = false;
+  // ---- of the present holder
+  bool is_refused_ = false;
+  bool follows_refusal_ = false;
+  bool follows_crash_ = false;
+};
+
 }  // namespace
 
 std::unique_ptr<DoorProbe> MakeWatchProbe(const DoorProbe::Setting& setting) {
@@ -243,6 +322,9 @@ std::unique_ptr<DoorProbe> MakeObserveProbe(const DoorProbe::Setting& setting) {
 }
 std::unique_ptr<DoorProbe> MakeTokenProbe(const DoorProbe::Setting& setting) {
   return std::make_unique<TokenProbe>(setting);
+}
+std::unique_ptr<DoorProbe> MakeKeyDisputeProbe(const DoorProbe::Setting& setting) {
+  return std::make_unique<KeyDisputeProbe>(setting);
 }
 
 }  // namespace paxos::sim

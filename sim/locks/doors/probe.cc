@@ -17,7 +17,19 @@ void DoorProbe::OnStart(std::uint64_t seed) {
   Turn([this](Instant /*now*/) { Think(); });
 }
 
-void DoorProbe::Think() { wakeup_ = Now() + Exponential(random_.Next(), milliseconds{250}); }
+void DoorProbe::Think() { ThinkFor(Exponential(random_.Next(), milliseconds{250})); }
+
+void DoorProbe::ThinkUntilNextRace() {
+  ThinkFor(setting_.wires.DrawTimeToBeat(random_, milliseconds{700}));
+}
+
+bool DoorProbe::HasLevel(std::uint32_t level) const {
+  return cluster().invariants().log().levels().machine >= level;
+}
+
+std::string DoorProbe::NewName(const std::string& prefix) {
+  return prefix + "-" + ShortText(id()) + "-" + std::to_string(++names_);
+}
 
 // [INV-22] In the end it stays until it has been told everything, or the run does not settle.
 void DoorProbe::OnTime(Instant now) {
@@ -80,7 +92,7 @@ void DoorProbe::OnMessage(const Line& from, const std::string& bytes) {
 }
 
 void DoorProbe::CheckPromptness() const {
-  const std::optional<Time> since = judge().IsCalmSince(dialed_) ? OwedSince() : std::nullopt;
+  const std::optional<Time> since = IsCalm() ? OwedSince() : std::nullopt;
   if (!since) return;
   const Duration late = cluster().now() - std::max(*since, dialed_);
   PAXOS_CHECK("INV-33", late <= judge().prompt(), id(), late);

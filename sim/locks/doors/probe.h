@@ -40,6 +40,11 @@ class DoorProbe : public ClientHost, public LockSpectator {
   void Send(std::string bytes, std::size_t connection = 0);
   // Act is called again after a pause.
   void Think();
+  void ThinkFor(Duration pause) { wakeup_ = Now() + pause; }
+  // All probes that call this act at nearly the same moment.
+  void ThinkUntilNextRace();
+  // Replaces the drawn time at which it leaves its server.
+  void StayFor(Duration time) { leaves_ = Now() + time; }
   // It closes its connections, and soon opens new ones.
   void Leave();
   void CountJudged() { ++judged_; }
@@ -49,6 +54,11 @@ class DoorProbe : public ClientHost, public LockSpectator {
   [[nodiscard]] const LockSpec& spec() const { return judge().locks().spec().locks(); }
   [[nodiscard]] const DoorClientOptions& options() const { return setting_.options; }
   [[nodiscard]] Random& random() { return random_; }
+  // No fault has happened since it dialed.
+  [[nodiscard]] bool IsCalm() const { return judge().IsCalmSince(dialed_); }
+  [[nodiscard]] bool HasLevel(std::uint32_t level) const;
+  // A word that no client has used yet.
+  std::string NewName(const std::string& prefix);
   // The last command that was acknowledged before the latest Send.
   [[nodiscard]] CommandIndex asked() const { return asked_; }
 
@@ -93,6 +103,7 @@ class DoorProbe : public ClientHost, public LockSpectator {
   Instant wakeup_ = kNever;
   Instant leaves_ = kNever;
   std::uint64_t judged_ = 0;
+  std::uint64_t names_ = 0;
   bool is_winding_down_ = false;
 };
 
@@ -100,12 +111,21 @@ class DoorProbe : public ClientHost, public LockSpectator {
 std::unique_ptr<DoorProbe> MakeWatchProbe(const DoorProbe::Setting& setting);
 std::unique_ptr<DoorProbe> MakeObserveProbe(const DoorProbe::Setting& setting);
 std::unique_ptr<DoorProbe> MakeTokenProbe(const DoorProbe::Setting& setting);
+std::unique_ptr<DoorProbe> MakeKeyDisputeProbe(const DoorProbe::Setting& setting);
 // ---- redis_probes.cc
 std::unique_ptr<DoorProbe> MakeChannelProbe(const DoorProbe::Setting& setting);
 std::unique_ptr<DoorProbe> MakeOrderProbe(const DoorProbe::Setting& setting);
 std::unique_ptr<DoorProbe> MakePermitProbe(const DoorProbe::Setting& setting);
 std::unique_ptr<DoorProbe> MakeCounterProbe(const DoorProbe::Setting& setting);
 std::unique_ptr<DoorProbe> MakeDisputeProbe(const DoorProbe::Setting& setting);
+// ---- waiter_probes.cc
+std::unique_ptr<DoorProbe> MakeLostTryProbe(const DoorProbe::Setting& setting);
+std::unique_ptr<DoorProbe> MakeQueryProbe(const DoorProbe::Setting& setting);
+std::unique_ptr<DoorProbe> MakeOuterLockProbe(const DoorProbe::Setting& setting);
+// ---- race_probes.cc
+std::unique_ptr<DoorProbe> MakePremiseProbe(const DoorProbe::Setting& setting);
+std::unique_ptr<DoorProbe> MakeFenceProbe(const DoorProbe::Setting& setting);
+std::unique_ptr<DoorProbe> MakeSwapProbe(const DoorProbe::Setting& setting);
 
 struct ProbeKind {
   const char* key;  // of the figure that counts what such probes have judged
@@ -121,6 +141,13 @@ inline constexpr std::array kProbeKinds{
     ProbeKind{"paired", "ordered pairs", MakeOrderProbe},
     ProbeKind{"permits", "calls for permits", MakePermitProbe, 3},
     ProbeKind{"counted", "calls to counters", MakeCounterProbe},
-    ProbeKind{"disputes", "ends of disputes", MakeDisputeProbe}};
+    ProbeKind{"disputes", "ends of disputes", MakeDisputeProbe},
+    ProbeKind{"deletes", "deletes after refusals", MakeKeyDisputeProbe, 2},
+    ProbeKind{"woken", "ends of watched holds", MakeLostTryProbe},
+    ProbeKind{"queried", "answers to queries", MakeQueryProbe},
+    ProbeKind{"outer", "grants of outer locks", MakeOuterLockProbe},
+    ProbeKind{"premises", "premises of scripts", MakePremiseProbe, 2},
+    ProbeKind{"numbered", "numbers from scripts", MakeFenceProbe, 2},
+    ProbeKind{"swapped", "swaps of values", MakeSwapProbe, 2}};
 
 }  // namespace paxos::sim

@@ -79,7 +79,7 @@ class OrderProbe final : public DoorProbe {
       Send(ScriptCallOf(redisson::Renew, {name_}, {ttl, thread}), 0);
       return Send(ScriptCallOf(redisson::Unlock, {name_, "channel"}, {"0", ttl, thread}), 1);
     }
-    name_ = "pooled-" + ShortText(id()) + "-" + std::to_string(++names_);
+    name_ = NewName("pooled");
     Send(ScriptCallOf(redisson::Lock, {name_}, {ttl, thread}), 0);
     Send(RespOf({"HEXISTS", name_, thread}), 1);
   }
@@ -109,7 +109,6 @@ class OrderProbe final : public DoorProbe {
   void OnLeft() override { is_holding_ = false; }
 
   std::string name_;
-  std::uint64_t names_ = 0;
   bool is_holding_ = false;
   std::array<std::string, 2> answers_;
 };
@@ -128,7 +127,7 @@ class PermitProbe final : public DoorProbe {
     step_ = random().Chance(1, 2) ? DoorStep::kRenew : DoorStep::kRelease;
     if (!std::exchange(is_holding_, false)) {
       step_ = DoorStep::kTry;
-      note_ = "member-" + ShortText(id()) + "-" + std::to_string(++notes_);
+      note_ = NewName("member");
       ttl_ = milliseconds{random().Between(200, 2000)};
       held_until_.reset();
     }
@@ -177,7 +176,6 @@ class PermitProbe final : public DoorProbe {
 
   DoorStep step_ = DoorStep::kTry;
   std::string note_;
-  std::uint64_t notes_ = 0;
   milliseconds ttl_{};
   bool is_holding_ = false;
   Time sent_{};
@@ -278,12 +276,10 @@ class DisputeProbe final : public DoorProbe {
 
   void OnLeft() override {
     was_refused_ = false;
-    name_ = NextName();
+    name_ = NewName("disputed");
   }
-  std::string NextName() { return "disputed-" + ShortText(id()) + "-" + std::to_string(++names_); }
 
-  std::uint64_t names_ = 0;
-  std::string name_ = NextName();
+  std::string name_ = NewName("disputed");
   Time asked_at_{};
   bool was_refused_ = false;  // the release of the grant before
 };

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "sim/clients/workload_with_clients.h"
+
 namespace paxos::sim {
 
 void DoorWires::Attach(Cluster& cluster) {
@@ -21,6 +23,11 @@ bool DoorWires::FollowsLeader(NodeId node) const {
   return leader != nullptr && program != nullptr &&
          program->node().status().leader == leader->id() &&
          cluster_->host(node).Hears(leader->id());
+}
+
+Duration DoorWires::DrawTimeToBeat(Random& random, Duration beat) const {
+  const Duration lag = DurationBetween(random, {}, CommandTime(cluster_->swarm()));
+  return beat - (cluster_->now() - Time{}) % beat + (random.Chance(1, 4) ? lag : lag / 8);
 }
 
 DoorWires::Call* DoorWires::Find(SocketId socket) {

@@ -32,6 +32,9 @@ class DoorWires final : public ClientSockets, private Observer {
   [[nodiscard]] bool FollowsLeader(NodeId node) const;
   // The first entry of the next leader takes long, and log time stands still meanwhile.
   void SlowDownNextLeader() { slows_next_leader_ = true; }
+  // The pause until shortly after the next multiple of `beat`. Clients that send then are so close
+  // together that one's write falls between the read and the commit of another's door.
+  [[nodiscard]] Duration DrawTimeToBeat(Random& random, Duration beat) const;
 
   // ---- from clients to doors
   void OnDialed(SocketId socket, DoorPort port) { calls_[socket] = Call{port}; }
