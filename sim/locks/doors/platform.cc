@@ -25,7 +25,10 @@ class SimPort final : public net::StreamPort {
 
 const lockservice::LeaseCall* LeaseCallIn(const lockservice::Request& request) {
   const auto* call = std::get_if<lockservice::CallRequest>(&request.body);
-  return call != nullptr ? std::get_if<lockservice::LeaseCall>(&call->operation) : nullptr;
+  if (call == nullptr) return nullptr;
+  if (const auto* traced = std::get_if<lockservice::Traced>(&call->operation))
+    return std::get_if<lockservice::LeaseCall>(&traced->operation);
+  return std::get_if<lockservice::LeaseCall>(&call->operation);
 }
 
 const lockservice::KeepHeld* KeepIn(const lockservice::LeaseCall& call) {
