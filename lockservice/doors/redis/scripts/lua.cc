@@ -10,6 +10,7 @@
 #include <lua.hpp>
 #include <vector>
 
+#include "lockservice/doors/redis/scripts/lua_json.h"
 #include "lockservice/doors/redis/scripts/lua_prelude.h"
 #include "lockservice/doors/redis/scripts/pattern_work.h"
 
@@ -69,6 +70,7 @@ class Interpreter {
     PushWords(call_.keys);
     PushWords(call_.argv);
     lua_call(lua_, 6, 1);
+    if (text_.find("cjson") != std::string_view::npos) AddJson();
     lua_setfenv(lua_, -2);
     deadline_ =
         host_->now() + paxos::Duration{kLuaTimeMax} / (host_->is_brief ? kBriefRunsInAWhole : 1);
@@ -79,6 +81,14 @@ class Interpreter {
     }
     WriteAnswer(0);
     return 0;
+  }
+
+  // The globals are on top of the stack.
+  void AddJson() {
+    if (luaL_loadbuffer(lua_, kLuaJson.data(), kLuaJson.size(), "@library") != 0) lua_error(lua_);
+    lua_pushvalue(lua_, -2);
+    lua_pushcfunction(lua_, [](lua_State* lua) { return Of(lua).DecodeJson(); });
+    lua_call(lua_, 2, 0);
   }
 
   // ---- bounds
@@ -174,6 +184,14 @@ class Interpreter {
     if (pattern_steps_ > steps_max) StopForWork("the script's patterns take too many steps");
     RaiseIfStopped();
     return 0;
+  }
+
+  int DecodeJson() {
+    luaL_checkstring(lua_, 1);
+    instructions_ += TextAt(1).size() / kInstructionsOfAHook;
+    if (!ParseJsonForLua(TextAt(1), json_)) return luaL_error(lua_, "the text is not valid JSON");
+    PushJson(lua_, json_);
+    return 1;
   }
 
   int Digest() {
@@ -351,7 +369,8 @@ class Interpreter {
   std::size_t pattern_steps_ = 0;
   std::size_t allocated_ = 0;
   paxos::Status stopped_;
-  std::string reply_;  // of the latest command
+  std::string reply_;        // of the latest command
+  boost::json::value json_;  // that was decoded last
   std::string answer_;
   RespWriter out_;
 };

@@ -164,6 +164,14 @@ TEST(RedisPatternTest, TheCountingMatcherFindsWhatLuaFinds) {
   }
 }
 
+TEST_F(RedisLuaTest, ReadsAndWritesJson) {
+  const std::string json = R"({"a":[1700000000000,2.5,null,true,"x\/\n\u0001",{}]})";
+  EXPECT_EQ(Eval("return {ok = cjson.encode(cjson.decode([=[" + json + "]=]))}"),
+            "+" + json + "\r\n");
+  EXPECT_EQ(Eval("return (pcall(cjson.decode, 'mine'))"), kNil);
+  ExpectRefused(kTake + "local t = {} t[1] = t cjson.encode(t)", "the script");
+}
+
 TEST_F(RedisLuaTest, ConvertsTheTypesOfResp3) {
   const std::string script = "return {{double = 2.5}, {map = {7}}, {set = {[3] = true}}}";
   EXPECT_EQ(Eval(script), "*3\r\n$3\r\n2.5\r\n*2\r\n:1\r\n:7\r\n*1\r\n:3\r\n");
