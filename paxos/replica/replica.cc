@@ -87,6 +87,11 @@ void Replica::Receive(Instant now, const Envelope& envelope) {
   if (IsHealing()) fetcher_.OnHeardWhileHealing(from);
   if (IsHealing() && !IsOfUseWhileHealing(envelope.message)) return;  // [H1]
   if (doubt_ && TakeInDoubt(from, envelope.message)) return;          // [N2]
+  // [N2] A recovery needs this node's promise. Voters with shorter read leases may elect a leader
+  // while it is held back, whose ballot would then rule it out, in every attempt.
+  const std::optional<Ballot>& held_back = grants_.held_back();
+  if (held_back && detail::IsForRecovery(*held_back) && detail::Doubt::Forbids(envelope.message))
+    return;
   const MessageHandlers handlers{
       [&](const auto& message) { On(from, message); },
       [&](const HeartbeatAck& ack) { OnAck(from, ack, std::nullopt); },

@@ -188,6 +188,17 @@ TEST_F(ReplicaReadLeaseTest, L1_APrepareIsAnsweredWhenTheGrantHasRunOut) {
   EXPECT_TRUE(Sent<Promise>(n2));
 }
 
+TEST_F(ReplicaReadLeaseTest, N2_NoElectionOvertakesARecoveryThatIsHeldBack) {
+  const Ballot elected = B(detail::kRoundsPerRecovery + 1, 3);
+  Follow();
+  Hear(n2, Prepare{B(detail::kRoundsPerRecovery, 2)});
+  Hear(n3, Prepare{elected});
+  Hear(n3, Accept{elected, S(1), {}, E(elected, {"v"})});
+  Hear(n3, Heartbeat{elected, 1, {}, {}});
+  Wait(kLease);
+  EXPECT_TRUE(Sent<Promise>(n2));
+}
+
 TEST_F(ReplicaReadLeaseTest, APrepareIsAnsweredWhenTheLeaderHasSteppedDown) {
   Follow();
   Hear(n2, Prepare{B(2, 2)});
