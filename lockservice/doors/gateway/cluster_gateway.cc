@@ -5,11 +5,10 @@
 
 #include "lockservice/access/renewals.h"
 #include "lockservice/doors/gateway/outcomes.h"
+#include "lockservice/doors/gateway/tracing.h"
 #include "lockservice/doors/leasing/new_ttl.h"
 #include "lockservice/objects/force.h"
-#include "lockservice/objects/keys/editor.h"
 #include "lockservice/objects/leases/script_commit.h"
-#include "lockservice/objects/leases/upkeep.h"
 #include "paxos/codec/crc32c.h"
 #include "paxos/session/in_order.h"
 
@@ -22,8 +21,6 @@ constexpr std::chrono::seconds kFirstWaitMin{1};
 constexpr std::size_t kWaitLanes = 5;  // the last one for the reserve of the budget
 constexpr std::size_t kBytesOfARequest = 1024;
 constexpr std::size_t kLongBytes = kBytesOfARequest + 4096;
-// An origin must not make a request too long for the leader, or for a slot of its log.
-constexpr std::size_t kTracedBytesMax = kRequestBytesMax - 16 * 1024;
 
 // About the memory that it takes until it is answered.
 std::size_t BytesOf(const Operation& operation) {
@@ -34,37 +31,6 @@ std::size_t BytesOf(const Operation& operation) {
   if (free != nullptr && free->names.size() == 1)
     return kBytesOfARequest + (free->proof.note ? free->proof.note->size() : 0);
   return kBytesOfARequest + paxos::Encode(operation).size();
-}
-
-Origin OriginOfCaller(const Caller& caller) {
-  Origin origin{caller.remote, caller.user, caller.name, caller.program};
-  origin.Shorten();
-  return origin;
-}
-
-// Consul's door destroys a session by a TTL that ends at the next tick, which knows no caller. So
-// the session of another client expires in the command itself.
-void ExpireIfDestroyedByAnother(const LockTable& table, const Caller& caller, LeaseCall& call) {
-  const auto* keep = std::get_if<KeepHeld>(&call.action);
-  if (keep == nullptr || caller.door != Door::kConsul ||
-      keep->ttl != lockservice::detail::kTtlOfEnded)
-    return;
-  const auto view = std::get<LeaseView>(table.Answer(DescribeLease{keep->names.front()}));
-  if (!view.lease || view.is_broken || view.lease->tenant != call.tenant ||
-      view.holder->token != keep->proof.token)
-    return;
-  const Origin holder = std::get<SessionView>(table.Answer(GetSession{view.lease->id})).origin;
-  if (lockservice::detail::IsAnotherClient(OriginOfCaller(caller), holder))
-    call.action = CallFor(lockservice::detail::ExpireLease{view.lease->id}).action;
-}
-
-// Built in place, since moving an operation costs as much as encoding it.
-Operation TracedTo(const Caller& caller, LeaseCall&& call) {
-  Operation operation(std::in_place_type<Traced>);
-  auto& [origin, inner] = std::get<Traced>(operation);
-  origin = OriginOfCaller(caller);
-  inner.emplace<LeaseCall>(std::move(call));
-  return operation;
 }
 
 // As Node::status() has it, which is too much work for each turn.
@@ -165,13 +131,7 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
     permitted_waits_.Add(last_id_, caller, *TakeOf(*call));
   asked.audited = access_.Follow(caller, operation);
   if (!access_.ReadsAll(caller)) asked.restricted = std::make_unique<Caller>(caller);
-  const std::uint32_t level = server_.node().replica().learner().position().levels.machine;  // [U1]
-  const std::size_t traced_max =
-      std::min(kTracedBytesMax, server_.node().replica().options().batch_bytes_max);
-  const bool records_force = call != nullptr && level >= kForceLevel && bytes <= traced_max;
-  if (records_force) ExpireIfDestroyedByAnother(server_.locks(), caller, *call);
-  if ((records_force && lockservice::detail::MayBeForce(*call)) ||
-      (call != nullptr && LeasesOpenedBy(call->action) > 0 && level >= kOriginsLevel)) {
+  if (call != nullptr && PrepareForTracing(server_, caller, *call, bytes)) {
     Operation traced = TracedTo(caller, std::move(*call));
     if (is_force) std::get<Traced>(traced).origin.program = lockservice::detail::kForcingProgram;
     Send(last_id_, asked, std::move(traced), wait_max);
