@@ -64,8 +64,8 @@ void ShowEntry(const Call& call, const std::optional<Entry>& entry, paxos::Comma
 // npm's Lock takes no notice of a key that is gone, but gives up on one without its session.
 void ShowAnew(const Call& call, const std::string& key, std::optional<Change> change) {
   LookAtKey(call, key, [call, change](const KeyLook& look) {
-    if (change == Change::kBroken)
-      return ShowEntry(call, look.entry.value_or(look.Remains()), call.feed().applied);
+    if (change == Change::kBroken && !look.entry)
+      return ShowEntry(call, look.Remains(), call.feed().applied);
     // The index that was asked for may be that of a lock without a key, and must not go back.
     const paxos::CommandIndex asked = IndexAsked(call);
     paxos::CommandIndex index = IndexOf(call, look, asked);
@@ -88,8 +88,11 @@ void ShowWhenLost(const Call& call, const std::string& key) {
 // Whichever of the three waits ends first answers, and that ends the others.
 void ReadOneKey(const Call& call, const std::string& key, const Blocking& blocking) {
   LookAtKey(call, key, [call, key, blocking](const KeyLook& look) {
+    // Servers differ in what they remember of an absent key, so only the log's index never falls.
+    if (!blocking.WaitsAt(look.sight.index))
+      return ShowEntry(call, look.entry,
+                       look.entry ? IndexOf(call, look, {}) : call.feed().applied);
     const paxos::CommandIndex index = IndexOf(call, look, blocking.index);
-    if (!blocking.WaitsAt(look.sight.index)) return ShowEntry(call, look.entry, index);
     const paxos::CommandIndex after =
         (look.stored || index == IndexOf(call, look, {})) && index == blocking.index
             ? look.sight.index

@@ -51,6 +51,7 @@ class Watches {
     // ---- for the holders that have no key
     paxos::CommandIndex told{};  // the last end that it has been told of, or need not know
     bool is_pausing = false;
+    Token shown{};  // of the holder that a read would have shown at its last turn
   };
 
   // This server has caught up since the first `fresh` of them came.
@@ -190,12 +191,18 @@ class Watches {
     return work;
   }
 
-  [[nodiscard]] std::optional<paxos::CommandIndex> UntoldEndOf(const Watcher& watcher) const {
+  std::optional<paxos::CommandIndex> UntoldEndOf(Watcher& watcher) const {
     if (watcher.span.end || std::ranges::count(watcher.asked.filters, WatchFilter::kNoDelete) > 0)
       return std::nullopt;
     const leasing::HoldEnds::Last last = call_.gateway().LastEndsOf(watcher.span.first);
-    if (last.keyless <= watcher.told) return std::nullopt;
-    return last.keyless;
+    const KeyLook look = LookAtKey(call_, watcher.span.first).value_or(KeyLook{});
+    const bool is_keyless =
+        look.hold && look.lock == watcher.span.first && !(look.stored && look.stored->tie);
+    const Token shown = std::exchange(watcher.shown, is_keyless ? look.hold->created : Token{});
+    if (last.keyless > watcher.told) return last.keyless;
+    // This server may have skipped the event, as when it has installed a snapshot.
+    const bool has_gone = shown != Token{} && look.sight.holder.value_or(Holder{}).token != shown;
+    return has_gone ? std::optional(call_.feed().applied) : std::nullopt;
   }
 
   // `stored`: the key at that time. If reads have shown that, they have not shown the holder.

@@ -17,6 +17,7 @@ class HoldEndProbe : public CallingProbe {
  protected:
   struct Grant {
     std::optional<Time> ended{};
+    CommandIndex ended_at{};
     bool had_key = false;  // a stored key with the lock's name
   };
 
@@ -24,6 +25,9 @@ class HoldEndProbe : public CallingProbe {
   [[nodiscard]] const Grant* FindGrant(const std::string& name, lockservice::Token token) const {
     const auto found = grants_.find({name, token});
     return found == grants_.end() ? nullptr : &found->second;
+  }
+  [[nodiscard]] bool IsForgotten(CommandIndex index) const {
+    return index <= spec().events().forgotten().index;
   }
   // Null ends the wait.
   void Await(const Grant* grant) {
@@ -37,13 +41,14 @@ class HoldEndProbe : public CallingProbe {
     if (HasLevel(lockservice::kForceLevel)) lasting_.emplace_back(name, holder.token);
   }
 
-  void OnCommand(CommandIndex /*index*/, const GlobalLog::Numbered& /*command*/,
+  void OnCommand(CommandIndex index, const GlobalLog::Numbered& /*command*/,
                  const SessionSpec::Outcome& /*outcome*/) final {
-    std::erase_if(lasting_, [this](const NameAndToken& hold) {
+    std::erase_if(lasting_, [this, index](const NameAndToken& hold) {
       Grant& grant = grants_[hold];
       const KeySpec::Key* key = spec().keys().Find(lockservice::KeySpace::kFlat, hold.first);
       grant.had_key = grant.had_key || (key != nullptr && key->token == hold.second);
       if (spec().Find(hold.first, hold.second) == nullptr) grant.ended = cluster().now();
+      grant.ended_at = index;
       return grant.ended.has_value();
     });
   }
@@ -54,6 +59,8 @@ class HoldEndProbe : public CallingProbe {
   }
   [[nodiscard]] std::optional<Time> OwedSince() const final {
     if (awaited_ == nullptr || !awaited_->ended) return std::nullopt;
+    // Only the events tell a new waiter of an end that has changed no key.
+    if (!awaited_->had_key && IsForgotten(awaited_->ended_at)) return std::nullopt;
     return std::max(since_, *awaited_->ended);
   }
 
@@ -125,7 +132,8 @@ class QueryProbe final : public HoldEndProbe {
   void Begin() override {
     if (!HasLevel(lockservice::kForceLevel)) return Think();  // U1
     std::string line = "GET /v1/kv/" + name_;
-    if (index_ != CommandIndex{} && random().Chance(2, 3)) {
+    names_index_ = index_ != CommandIndex{} && random().Chance(2, 3);
+    if (names_index_) {
       line += fmt::format("?index={}&wait={}", index_.value(), shown_ != nullptr ? "10m" : "1s");
       Await(shown_);
     }
@@ -137,8 +145,12 @@ class QueryProbe final : public HoldEndProbe {
     const bool is_held = !answer.Field("/0/Session").empty();
     const Grant* grant = is_held ? FindGrant(name_, answer.TokenAt("/0/LockIndex")) : nullptr;
     const bool has_gone = shown_ != nullptr && grant != shown_;
-    PAXOS_CHECK("INV-37", has_gone ? answer.index > index_ : answer.index >= index_, name_, index_,
-                answer.index);
+    // Clients use a stored key's index for `cas`, so it is the ModifyIndex unless more is known.
+    const CommandIndex modified{answer.TokenAt("/0/ModifyIndex").value()};
+    CommandIndex least = has_gone ? index_.next() : index_;
+    if (modified != CommandIndex{} && IsForgotten(modified))
+      least = names_index_ ? index_ : modified;
+    PAXOS_CHECK("INV-37", answer.index >= least, name_, index_, answer.index);
     // A grant at the level shows that no later read is of a state from before the level.
     if (grant != nullptr || index_ != CommandIndex{}) {
       index_ = answer.index;
@@ -151,6 +163,7 @@ class QueryProbe final : public HoldEndProbe {
 
   const std::string name_ = DoorLockName(0);
   CommandIndex index_{};
+  bool names_index_ = false;
   const Grant* shown_ = nullptr;
 };
 

@@ -216,6 +216,16 @@ TEST_F(GrpcTest, AWatchOfOneKeyTellsOfTheEndOfAHolderThatItsClientMayHaveSeen) {
     EXPECT_EQ(peer_.Take<WatchResponse>(stream).size(), 1U);
 }
 
+TEST_F(GrpcTest, AWatcherIsToldOfAHoldersEndWhoseEventItsServerHasSkipped) {
+  LockTable forgetful({.events_max = 1});
+  rig_.gateway.table.Swap(forgetful);
+  const auto held = std::get<Granted>(rig_.gateway.Native(Acquire{"a"}).value());
+  const std::size_t stream = Watch({"a"});
+  rig_.gateway.Native(Release{.name = "a", .token = held.token});
+  Write("b");
+  EXPECT_EQ(peer_.Take<WatchResponse>(stream).back().events.size(), 1U);
+}
+
 TEST_F(GrpcTest, CreatesWatchersInTheOrderOfTheirRequests) {
   const std::int64_t revision = Write("b");
   peer_.client.Send(GrpcHead(1, kWatch) + GrpcData(1, WatchRequest{WatchCreation{"a"}}, false) +
