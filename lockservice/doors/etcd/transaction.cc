@@ -16,7 +16,7 @@ constexpr int kRoundsMax = 6;
 constexpr std::string_view kHeldKeyStays =
     "A key that is a lock cannot be put without a lease. If its previous holder has expired, and "
     "may come late, it is deleted or given another lease only by a kv/txn that compares its value, "
-    "lease or revision. A put with its value may give it another lease too. `lockctl list` shows "
+    "lease or revision. A put with its value may give it another lease too. `lockctl ls` shows "
     "the locks, and `lockctl break` ends one";
 constexpr std::string_view kHeldBelow =
     "a key that is created with a lease is the lock of its name, and a Lock, a Mutex or an "

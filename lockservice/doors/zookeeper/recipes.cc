@@ -64,14 +64,14 @@ std::string StemOfPlaceholder(std::string stem, std::string_view signs_of_id = k
 }
 
 // A process id, a short hash or a ULID has several digits, unlike the name of a lock such as
-// "job1".
+// "job1". A bare number may be a thread's id, however short it is.
 std::string WithoutNumberedWords(std::string stem) {
   constexpr std::ptrdiff_t kDigitsOfAnId = 3;
   const auto is_in_word = [](unsigned char c) { return std::isalnum(c) != 0; };
   const auto is_digit = [](unsigned char c) { return std::isdigit(c) != 0; };
   for (auto word = stem.begin(); word != stem.end();) {
     const auto end = std::find_if_not(word, stem.end(), is_in_word);
-    if (std::count_if(word, end, is_digit) >= kDigitsOfAnId)
+    if (std::count_if(word, end, is_digit) >= std::min(kDigitsOfAnId, end - word))
       std::replace_if(word, end, is_digit, '0');
     word = std::find_if(end, stem.end(), is_in_word);
   }

@@ -44,7 +44,9 @@ bool NamesOwnerIn(std::string_view value, std::string_view word, std::string_vie
 }
 
 paxos::Status CannotChange() {
-  return Wrong("the script would change a lock that is broken, shared, or held with another value");
+  return Wrong(
+      "the script would change a lock that is broken, shared, another user's, or held with another "
+      "value");
 }
 
 }  // namespace
@@ -174,7 +176,9 @@ paxos::Status ScriptKeys::Set(const std::string& name, const std::string& value,
 // The script has found the key free, and would overwrite a value that it has never seen.
 paxos::Status ScriptKeys::Create(const std::string& name, const std::string& value, Ttl ttl) {
   if (StoredValueOf(name) != nullptr)
-    return Wrong("the script writes a key that has a value of another door");
+    return Wrong(
+        "the script writes a key that has a value of another door. If that is its counter, run a "
+        "script that only calls INCRBY on it");
   has_created_ = true;
   rehearsal_.Put({name, value, ttl});
   return paxos::Status::Ok();
@@ -213,7 +217,7 @@ paxos::Status ScriptKeys::Overwrite(const std::string& name, const std::string& 
 
 paxos::Result<std::int64_t> ScriptKeys::Add(const std::string& name, std::int64_t amount) {
   const LeaseView& view = LockOf(name).view;
-  const KeyRecord* stored = view.is_free && !freed_.contains(name) ? StoredValueOf(name) : nullptr;
+  const KeyRecord* stored = view.is_free && !seen_.contains(name) ? StoredValueOf(name) : nullptr;
   if (stored != nullptr && lockservice::detail::MayBecomeCompanion(*stored))
     rehearsal_.Put({name, stored->bytes});
   if (!view.is_free && LockOf(name).form != Form::kCompanion && StoredValueOf(name) != nullptr)

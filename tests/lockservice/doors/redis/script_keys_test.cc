@@ -109,6 +109,7 @@ TEST_F(RedisScriptKeysTest, ACounterIsAValueThatOutlivesItsLockAndThatAnOperator
   EXPECT_EQ(Eval(kCount), ":2\r\n");
   Advance(10s);
   table_.Native(Transact{.writes = {AddToValue{"c", 100}}});
+  EXPECT_EQ(CodeOf(Eval("r('get', 'c') " + kCount)), "-ERR");
   EXPECT_EQ(Eval(kCount), ":103\r\n");
 }
 

@@ -23,7 +23,7 @@ TEST(ZooKeeperRecipesTest, APlaceholderCopiesAHandWrittenStemButNoId) {
 }
 
 TEST(ZooKeeperRecipesTest, APlaceholderLacksTheIdOfItsSession) {
-  EXPECT_EQ(ClaimOfContender("/a/s2-12-lock-", LeaseId{2})->placeholder, "/a/s0-12-lock-");
+  EXPECT_EQ(ClaimOfContender("/a/s2-12-lock-", LeaseId{2})->placeholder, "/a/s0-00-lock-");
   EXPECT_EQ(ClaimOfContender("/a/0xc-lock-", LeaseId{12})->placeholder, "/a/0x0-lock-");
   EXPECT_EQ(ClaimOfContender("/47/x-47-lock-", LeaseId{47})->placeholder, "/47/x-00-lock-");
 }
