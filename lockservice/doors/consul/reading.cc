@@ -44,11 +44,12 @@ paxos::CommandIndex IndexOf(const Call& call, const KeySpan& span, paxos::Comman
 // ---- one key
 
 // What is shown of a lock that has no key, or is lost, can change without a write.
-paxos::CommandIndex IndexOf(const Call& call, const KeyLook& look, paxos::CommandIndex known) {
+// An absent key may have changed at any index that is forgotten.
+paxos::CommandIndex IndexOf(const Call& call, const KeyLook& look) {
   if (look.IsLost() || (look.IsHeld() && !look.HasClaim())) return call.feed().applied;
   const leasing::HoldEnds::Last ends = call.gateway().LastEndsOf(look.name);
   if (look.entry) return std::max(ends.any, look.entry->modify_index);
-  return std::max({ends.any, ends.keyless, IndexOf(call, KeySpan{look.name}, known)});
+  return std::max({ends.any, ends.keyless, leasing::HoldEnds::ForgottenAt(call.feed())});
 }
 
 void ShowEntry(const Call& call, const std::optional<Entry>& entry, paxos::CommandIndex index) {
@@ -64,14 +65,12 @@ void ShowEntry(const Call& call, const std::optional<Entry>& entry, paxos::Comma
 // npm's Lock takes no notice of a key that is gone, but gives up on one without its session.
 void ShowAnew(const Call& call, const std::string& key, std::optional<Change> change) {
   LookAtKey(call, key, [call, change](const KeyLook& look) {
-    if (change == Change::kBroken && !look.entry)
-      return ShowEntry(call, look.Remains(), call.feed().applied);
     // The index that was asked for may be that of a lock without a key, and must not go back.
     const paxos::CommandIndex asked = IndexAsked(call);
-    paxos::CommandIndex index = IndexOf(call, look, asked);
-    if (index < asked || (index == asked && !look.stored))
-      index = change ? call.feed().applied : asked;
-    ShowEntry(call, look.entry, index);
+    paxos::CommandIndex index = IndexOf(call, look);
+    if (index < asked) index = change ? call.feed().applied : asked;
+    ShowEntry(call, change == Change::kBroken ? look.entry.value_or(look.Remains()) : look.entry,
+              index);
   });
 }
 
@@ -88,15 +87,9 @@ void ShowWhenLost(const Call& call, const std::string& key) {
 // Whichever of the three waits ends first answers, and that ends the others.
 void ReadOneKey(const Call& call, const std::string& key, const Blocking& blocking) {
   LookAtKey(call, key, [call, key, blocking](const KeyLook& look) {
-    // Servers differ in what they remember of an absent key, so only the log's index never falls.
-    if (!blocking.WaitsAt(look.sight.index))
-      return ShowEntry(call, look.entry,
-                       look.entry ? IndexOf(call, look, {}) : call.feed().applied);
-    const paxos::CommandIndex index = IndexOf(call, look, blocking.index);
-    const paxos::CommandIndex after =
-        (look.stored || index == IndexOf(call, look, {})) && index == blocking.index
-            ? look.sight.index
-            : blocking.index;
+    const paxos::CommandIndex index = IndexOf(call, look);
+    if (!blocking.WaitsAt(look.sight.index)) return ShowEntry(call, look.entry, index);
+    const paxos::CommandIndex after = index == blocking.index ? look.sight.index : blocking.index;
     WhenChanged(call, {key, false, EndOf(after), kWatchWaitMax, 1},
                 [call, key](Change change) { ShowAnew(call, key, change); });
     ShowWhenLost(call, key);

@@ -12,6 +12,12 @@ HoldEnds::Last HoldEnds::Of(const KeyFeed& feed, const std::string& lock) {
   return Find(std::hash<std::string>{}(lock));
 }
 
+paxos::CommandIndex HoldEnds::ForgottenAt(const KeyFeed& feed) {
+  const std::uint64_t newest = feed.events.newest().index.value();
+  return std::max(feed.events.forgotten().index,
+                  paxos::CommandIndex{newest > kRecent ? newest - kRecent : 1});
+}
+
 HoldEnds::Last HoldEnds::Find(std::size_t hash) const {
   for (const ByLock* ends : {&newer_, &older_}) {
     if (const auto found = ends->find(hash); found != ends->end()) return found->second;
@@ -21,8 +27,7 @@ HoldEnds::Last HoldEnds::Find(std::size_t hash) const {
 
 void HoldEnds::CatchUp(const KeyFeed& feed) {
   const paxos::CommandIndex newest = feed.events.newest().index;
-  if (newest.value() > kRecent)
-    heard_ = std::max(heard_, EndOf(paxos::CommandIndex{newest.value() - kRecent}));
+  heard_ = std::max(heard_, EndOf(ForgottenAt(feed).prev()));
   Event event;
   for (bool has_more = true; has_more;) {
     EventPage page;
@@ -39,11 +44,12 @@ void HoldEnds::CatchUp(const KeyFeed& feed) {
 void HoldEnds::Hear(const KeyFeed& feed, const Event& event) {
   using lockservice::detail::KeyEvent;
   newest_token_ = std::max(newest_token_, event.token);
-  if (!EndsHold(event.change) && event.change != Change::kCleared) return;
+  const bool is_of_lock = EndsHold(event.change) || event.change == Change::kCleared;
+  if (!is_of_lock && event.change != Change::kDeleted) return;
   const paxos::CommandIndex index = event.position.index;
   const std::size_t hash = std::hash<std::string>{}(event.name);
   Last last = Find(hash);
-  if (EndsHold(event.change)) last.any = index;
+  if (event.change != Change::kCleared) last.any = index;
 
   const auto changes = feed.history.ForWatchers({});
   const auto first =
@@ -57,7 +63,8 @@ void HoldEnds::Hear(const KeyFeed& feed, const Event& event) {
   }
   const bool is_forgotten =
       first == changes.begin() && feed.history.forgotten_here() > newest_token_;
-  if (!is_forgotten && event.mode != Mode::kEtcdRecipe && !keyed_.contains(event.token)) {
+  if (is_of_lock && !is_forgotten && event.mode != Mode::kEtcdRecipe &&
+      !keyed_.contains(event.token)) {
     last.keyless = index;
     last.revision =
         std::max(newest_token_, first == changes.begin() ? Revision{} : std::prev(first)->revision);

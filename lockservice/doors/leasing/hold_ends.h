@@ -23,12 +23,14 @@ class HoldEnds {
  public:
   // An index of 0: none is known.
   struct Last {
-    paxos::CommandIndex any{};
+    paxos::CommandIndex any{};      // or the key of that name was deleted
     paxos::CommandIndex keyless{};  // no flat key has ended with it; or a lock-delay has ended
     Revision revision{};            // the newest one before `keyless`
   };
 
   Last Of(const KeyFeed& feed, const std::string& lock);
+  // It may not know the ends up to this index, which is the same at all servers, and at least 1.
+  static paxos::CommandIndex ForgottenAt(const KeyFeed& feed);
 
  private:
   // It remembers at least so many locks, and looks so many commands back.

@@ -146,7 +146,7 @@ class QueryProbe final : public HoldEndProbe {
     const Grant* grant = is_held ? FindGrant(name_, answer.TokenAt("/0/LockIndex")) : nullptr;
     const bool has_gone = shown_ != nullptr && grant != shown_;
     // Clients use a stored key's index for `cas`, so it is the ModifyIndex unless more is known.
-    const CommandIndex modified{answer.TokenAt("/0/ModifyIndex").value()};
+    const CommandIndex modified{answer.body.empty() ? 0 : answer.TokenAt("/0/ModifyIndex").value()};
     CommandIndex least = has_gone ? index_.next() : index_;
     if (modified != CommandIndex{} && IsForgotten(modified))
       least = names_index_ ? index_ : modified;
