@@ -90,7 +90,7 @@ void Watches::Look() {
       Tell(EventType::kDataChanged, key.name);
     } else {
       Tell(event.after ? EventType::kCreated : EventType::kDeleted, key.name);
-      if (!event.after && key.kind == KeyKind::kPlaceholder)
+      if (!event.after && (key.kind == KeyKind::kPlaceholder || key.Waits()))
         with_aliases.emplace(ParentOf(key.name));
       Tell(EventType::kChildrenChanged, ParentOf(key.name));
     }
