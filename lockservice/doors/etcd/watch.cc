@@ -86,16 +86,21 @@ class Watches {
     MakeDue(id);
   }
 
-  // If the lock has been taken again, the end of that grant wakes the client, which may be its
-  // holder.
   void LookForMissedEnd(std::int64_t id) {
     Watcher& watcher = watchers_.at(id);
     const std::string& name = watcher.span.first;
     if (watcher.span.end) return;
     const leasing::HoldEnds::Last last = call_.gateway().LastEndsOf(name);
-    if (last.keyless == paxos::CommandIndex{} || last.revision < watcher.seen ||
-        last.any > last.keyless || call_.Glance(name).value_or(leasing::Sight{}).holder)
-      return;
+    if (last.keyless == paxos::CommandIndex{} || last.revision < watcher.seen) return;
+    // A watch that begins with a put of its key may be the new holder's, who would give up at a
+    // DELETE. A waiter is woken by the end of that key.
+    for (const lockservice::detail::KeyEvent& event :
+         call_.feed().history.ForWatchers(watcher.seen)) {
+      if (event.revision > watcher.seen.next()) break;
+      if (event.after && event.after->tie && event.version >= last.keyless &&
+          Concerns(watcher, event))
+        return;
+    }
     watcher.told = {};
     // Until the next revision is drawn, a client that watches again after such a DELETE looks like
     // one that has missed it. It is told again, but must not spin.

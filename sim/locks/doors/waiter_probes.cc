@@ -106,10 +106,14 @@ class LostTryProbe final : public HoldEndProbe {
   }
 
   // A client whose watch fails tries again. A stored key that outlives its lock ends with a put.
+  // A watch that begins with the next holder's put is told only of that, since it may be that
+  // holder's.
   std::size_t Hear(std::string_view bytes, std::size_t connection) override {
     if (awaited() == nullptr) return HoldEndProbe::Hear(bytes, connection);
     const HttpAnswer stream{.body = std::string(bytes)};
-    const bool is_woken = stream.Says(awaited()->had_key ? R"("events")" : R"("DELETE")");
+    const bool is_woken =
+        stream.Says(awaited()->had_key ? R"("events")" : R"("DELETE")") ||
+        stream.Says(fmt::format(R"("mod_revision":"{}")", revision_.value() + 1).c_str());
     const bool has_failed = !bytes.starts_with("HTTP/1.1 200") || stream.Says(R"("canceled")") ||
                             bytes.ends_with("\r\n0\r\n\r\n");
     if (is_woken) CountJudged();
