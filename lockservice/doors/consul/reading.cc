@@ -43,6 +43,8 @@ paxos::CommandIndex IndexOf(const Call& call, const KeySpan& span, paxos::Comman
 
 // ---- one key
 
+constexpr std::chrono::milliseconds kPauseAtForgotten{100};
+
 // What is shown of a lock that has no key, or is lost, can change without a write.
 // An absent key may have changed at any index that is forgotten.
 paxos::CommandIndex IndexOf(const Call& call, const KeyLook& look) {
@@ -90,8 +92,14 @@ void ReadOneKey(const Call& call, const std::string& key, const Blocking& blocki
     const paxos::CommandIndex index = IndexOf(call, look);
     if (!blocking.WaitsAt(look.sight.index)) return ShowEntry(call, look.entry, index);
     const paxos::CommandIndex after = index == blocking.index ? look.sight.index : blocking.index;
+    // That index is soon forgotten in its turn, and the client must not spin.
+    const bool is_guess =
+        !look.entry && after < index && index == call.feed().events.forgotten().index;
     WhenChanged(call, {key, false, EndOf(after), kWatchWaitMax, 1},
-                [call, key](Change change) { ShowAnew(call, key, change); });
+                [call, key, is_guess](Change change) {
+                  if (!is_guess) return ShowAnew(call, key, change);
+                  call.exchange().After(kPauseAtForgotten, [=] { ShowAnew(call, key, change); });
+                });
     ShowWhenLost(call, key);
     call.exchange().After(blocking.wait, [call, key] { ShowAnew(call, key, std::nullopt); });
   });

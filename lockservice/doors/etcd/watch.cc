@@ -58,7 +58,10 @@ class Watches {
   void TakeWaiting(std::size_t fresh) {
     for (; !waiting_.empty(); waiting_.pop_front(), fresh -= std::min<std::size_t>(fresh, 1)) {
       const WatchRequest& next = waiting_.front();
-      if (next.create && fresh == 0 && (next.create->start_revision <= 0 || !call_.feed().has_keys))
+      if (next.create && fresh == 0 &&
+          (next.create->start_revision <= 0 ||
+           RevisionOf(next.create->start_revision) > call_.feed().revision ||
+           !call_.feed().has_keys))
         return call_.CatchUp([this, count = waiting_.size()] { TakeWaiting(count); });
       if (next.create) Create(*next.create);
       if (next.progress) ReportProgress({kNoWatcher});
@@ -202,7 +205,7 @@ class Watches {
     const leasing::HoldEnds::Last last = call_.gateway().LastEndsOf(watcher.span.first);
     const KeyLook look = LookAtKey(call_, watcher.span.first).value_or(KeyLook{});
     const bool is_keyless =
-        look.hold && look.lock == watcher.span.first && !(look.stored && look.stored->tie);
+        look.hold && !look.sight.IsOf(Door::kEtcd) && !(look.stored && look.stored->tie);
     const Token shown = std::exchange(watcher.shown, is_keyless ? look.hold->created : Token{});
     if (last.keyless > watcher.told) return last.keyless;
     // This server may have skipped the event, as when it has installed a snapshot.
