@@ -9,7 +9,9 @@ LeaseAction Taking::Renewal() {
   if (steps == 0 && leases == 1) return RenewLease{granted->lease};
   ActTogether all;
   steps = leases;
-  for (std::size_t nth = 0; nth < leases + companions; ++nth)
+  for (std::size_t nth = 0; nth < leases; ++nth)
+    all.steps.emplace_back(RenewLease{NthLease(granted->lease, nth)});
+  for (const std::size_t nth : companions)
     all.steps.emplace_back(RenewLease{NthLease(granted->lease, nth)});
   return all;
 }
@@ -35,10 +37,11 @@ std::optional<Taking> TakingOf(const LeaseCall& call) {
   }
   if (taking.leases == 0) return std::nullopt;
   // A companion with the TTL of its lock must not end before it.
+  std::size_t nth = taking.leases;
   for (const lockservice::detail::CompanionWrite& write : commit->companions) {
     if (!write.opens_lease()) continue;
-    if (write.ttl < taking.ttl) break;  // the renewal would answer with its TTL
-    ++taking.companions;
+    if (write.ttl >= taking.ttl) taking.companions.push_back(nth);
+    ++nth;
   }
   return taking;
 }

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "lockservice/objects/lease.h"
 
@@ -19,7 +20,8 @@ struct Taking {
   std::size_t steps = 0;            // of an ActTogether, or of the renewal of several leases
   std::optional<Leased> granted{};  // while the leases are renewed
   int renewals = 0;
-  std::size_t companions = 0;  // the leases after those, which are renewed too if they still exist
+  // The numbers of its companions' leases, which are renewed too if they still exist.
+  std::vector<std::size_t> companions{};
 
   [[nodiscard]] bool IsCutShort(const Leased& leased) const {
     return steps > 0 && leased.count < steps;

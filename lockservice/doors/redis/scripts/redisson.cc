@@ -16,7 +16,6 @@ namespace {
 constexpr OwnerId kOfPlainLock{0};
 constexpr OwnerId kOfReadWriteLock{1};
 constexpr std::string_view kWriter = ":write";  // ends the thread of a write lock
-constexpr std::string_view kAnswerPrefix = "redisson_unlock_latch:";
 constexpr std::string_view kTokenPrefix = "redisson_lock_token:";
 
 struct Kind {

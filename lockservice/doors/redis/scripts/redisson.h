@@ -13,6 +13,9 @@
 
 namespace lockservice::doors::redis::redisson {
 
+// Begins the keys in which unlocks leave their answers.
+inline constexpr std::string_view kAnswerPrefix = "redisson_unlock_latch:";
+
 // ---- ARGV: the TTL (time to live) and the thread. Nil, or how long to wait before the next try.
 void Lock(Client& client, const ScriptCall& call);
 void ReadLock(Client& client, const ScriptCall& call);

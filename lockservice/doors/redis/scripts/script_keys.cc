@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "lockservice/doors/redis/scripts/lua.h"
+#include "lockservice/doors/redis/scripts/redisson.h"
 
 namespace lockservice::doors::redis {
 namespace {
@@ -39,8 +40,9 @@ bool IsFieldOf(std::string_view text, std::string_view word) {
 
 // Times, counts and the lock's own name are the same for all who contend for it.
 bool NamesOwnerIn(std::string_view value, std::string_view word, std::string_view lock) {
+  const auto is_letter = [](unsigned char sign) { return std::isalpha(sign) != 0; };
   return IsFieldOf(value, word) && !IsFieldOf(lock, word) &&
-         (!IntegerOf(word) || value.starts_with(word));
+         (!IntegerOf(word) || (value.starts_with(word) && std::ranges::none_of(value, is_letter)));
 }
 
 paxos::Status CannotChange() {
@@ -109,7 +111,7 @@ bool ScriptKeys::IsBesideItsLock(const std::string& name) const {
           own_commands_.contains(lease->renewed.value()));
 }
 
-// A short word, such as a mode, may be in the values of two owners.
+// A word that is no random id, such as a mode, may be in the values of two owners.
 bool ScriptKeys::KeepsOwner(const std::string& name, const std::string& value) const {
   const LeaseView& view = LockOf(name).view;
   const auto proof = proofs_.find(name);
@@ -121,7 +123,9 @@ bool ScriptKeys::KeepsOwner(const std::string& name, const std::string& value) c
   const auto is_new_owner = [&](std::string_view word) {
     return NamesOwnerIn(value, word, name) && !IsFieldOf(before, word);
   };
-  if (owner.size() >= 2 * kIdBytesMin && IsFieldOf(value, owner)) return true;
+  const auto digits =
+      std::ranges::count_if(owner, [](unsigned char sign) { return std::isdigit(sign) != 0; });
+  if (owner.size() >= 2 * kIdBytesMin && digits > 1 && IsFieldOf(value, owner)) return true;
   return IsFieldOf(value, owner) && std::ranges::none_of(call_.argv, is_new_owner);
 }
 
@@ -168,7 +172,9 @@ paxos::Status ScriptKeys::Delete(const std::string& name) {
 
 paxos::Status ScriptKeys::Set(const std::string& name, const std::string& value, Ttl ttl) {
   if (!LockOf(name).view.is_free) return Overwrite(name, value, ttl);
-  if (!seen_.contains(name)) return Create(name, value, ttl);
+  // As a lock, the answer of an unlock would fail that unlock if the commit outlasts its TTL.
+  if (!seen_.contains(name) || KeyOfName(name).starts_with(redisson::kAnswerPrefix))
+    return Create(name, value, ttl);
   set_.insert(name);
   return Do({.verb = Verb::kTry, .value = value, .ttl = ttl.value_or(kEndless)}, name);
 }

@@ -184,6 +184,16 @@ TEST_F(RedisScriptKeysTest, ReleasesADisputedLockThatRedissonsScriptHasTaken) {
   EXPECT_TRUE(IsFree("k"));
 }
 
+TEST_F(RedisScriptKeysTest, TheAnswerOfAnUnlockIsNoLock) {
+  const std::string answer = "redisson_unlock_latch:{k}:1";
+  Eval(kEnter);
+  ann_.AskWords(
+      {"EVAL", "local r = redis.call r('get', KEYS[2]) r('del', 'k') r('set', KEYS[2], 1, 'px', 9)",
+       "2", "k", answer});
+  EXPECT_TRUE(IsFree(answer));
+  EXPECT_EQ(ValueOf(answer), "1");
+}
+
 TEST_F(RedisScriptKeysTest, AnotherDoorsHolderIsNoFieldOfTheHash) {
   table_.Native(Take{.claims = {{"k"}}, .note = "ann"});
   EXPECT_EQ(Eval(kEnter), kZero);
