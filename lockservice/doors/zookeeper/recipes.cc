@@ -45,9 +45,19 @@ bool EndsInAnotherWord(std::string_view stem) {
 
 constexpr std::string_view kOfAnId = "0123456789abcdefABCDEF-";
 
+// Unlike "db-2024-01-15", it has eight hex digits in a row, with a letter among them.
+bool LooksRandom(std::string_view run) {
+  constexpr std::size_t kInARow = 8;
+  for (std::size_t at = 0; at + kInARow <= run.size(); ++at) {
+    const std::string_view piece = run.substr(at, kInARow);
+    if (piece.find('-') == std::string_view::npos && !NumberInValue(piece)) return true;
+  }
+  return false;
+}
+
 // A hand-written recipe may filter by its own stem, so the placeholder copies that. But a client
 // looks for its node by an id after a lost connection, and must not find the placeholder.
-std::string StemOfPlaceholder(std::string stem, std::string_view signs_of_id = kOfAnId) {
+std::string StemOfPlaceholder(std::string stem, bool (*may_be_id)(std::string_view) = nullptr) {
   constexpr std::size_t kIdBytesMin = 12;
   for (std::size_t at = 0; at < stem.size(); ++at) {
     const std::size_t end = std::min(stem.find_first_not_of(kOfAnId, at), stem.size());
@@ -55,7 +65,8 @@ std::string StemOfPlaceholder(std::string stem, std::string_view signs_of_id = k
     if (at > 0 && std::isalpha(static_cast<unsigned char>(stem[at - 1])) != 0 &&
         stem.find('-', at) < at + 5)
       at = stem.find('-', at);
-    const bool is_id = end >= at + kIdBytesMin && stem.find_first_of(signs_of_id, at) < end;
+    const bool is_id =
+        end >= at + kIdBytesMin && (may_be_id == nullptr || may_be_id(stem.substr(at, end - at)));
     for (; at < end; ++at) {
       if (is_id && stem[at] != '-') stem[at] = '0';
     }
@@ -176,7 +187,7 @@ std::optional<std::string> AliasOf(const KeyRecord& placeholder, const KeyRecord
   if (lockservice::detail::IsNamedByALibrary(stem)) return std::nullopt;
   const std::string lock = LockOf(contender.name);
   const std::string without_ids =
-      WithoutSessionId(StemOfPlaceholder(stem, "abcdefABCDEF"), contender.lease);
+      WithoutSessionId(StemOfPlaceholder(stem, LooksRandom), contender.lease);
   std::string alias = AsOfAWriter(WithWordsOfLock(without_ids, stem, lock),
                                   WithoutNumberedWords(StemOfPlaceholder(without_ids)), lock);
   if (!stem.starts_with(lock.substr(lock.rfind('/') + 1)))
