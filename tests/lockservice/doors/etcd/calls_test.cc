@@ -606,4 +606,13 @@ TEST_F(EtcdDoorTest, ALockThatWaitsWithItsKeyDeletesItWhenItsClientGoes) {
   EXPECT_TRUE(ViewOf("a").is_free);
 }
 
+TEST_F(EtcdDoorTest, ARefusalExcusesOnlyTheNextGrantAndAnEmptyValueProvesNothing) {
+  for (int crash = 0; crash < 2; ++crash) {
+    Dispute();
+    ASSERT_TRUE(Succeeds(TakeTxn(Lease(1), "")));
+    EXPECT_EQ(Put("a", "", Lease()).status, 501);
+    Pass(seconds{5});
+  }
+}
+
 }  // namespace lockservice::doors::etcd::calls_test

@@ -226,6 +226,16 @@ TEST_F(GrpcTest, AWatcherIsToldOfAHoldersEndWhoseEventItsServerHasSkipped) {
   EXPECT_EQ(peer_.Take<WatchResponse>(stream).back().events.size(), 1U);
 }
 
+TEST_F(GrpcTest, AWatchThatMayHaveBeenToldOfAnEndIsToldAgainAfterAPause) {
+  const std::int64_t token = Write("b") + 1;
+  const auto held = std::get<Granted>(rig_.gateway.Native(Acquire{"a"}).value());
+  rig_.gateway.Native(Release{.name = "a", .token = held.token});
+  const std::size_t stream = Watch({"a", "", token + 1});
+  EXPECT_EQ(peer_.Take<WatchResponse>(stream).size(), 1U);
+  rig_.Advance(seconds{1});
+  EXPECT_EQ(peer_.Take<WatchResponse>(stream).at(0).events.size(), 1U);
+}
+
 TEST_F(GrpcTest, CreatesWatchersInTheOrderOfTheirRequests) {
   const std::int64_t revision = Write("b");
   peer_.client.Send(GrpcHead(1, kWatch) + GrpcData(1, WatchRequest{WatchCreation{"a"}}, false) +

@@ -118,6 +118,21 @@ TEST_F(RedisScriptKeysTest, RunsAgainIfAValueChangesBeforeItsCommit) {
   EXPECT_EQ(Eval(kCount), ":8\r\n");
 }
 
+TEST_F(RedisScriptKeysTest, RunsAgainIfACompanionGoesBeforeItsCommit) {
+  Eval(kCount);
+  gateway_.before_call = [&] { table_.Native(Transact{.writes = {DeleteValue{"c"}}}); };
+  EXPECT_EQ(Eval("r('get', 'k') return r('incr', 'c')"), kOne);
+}
+
+TEST_F(RedisScriptKeysTest, ARefusedReleaseLeavesNoneOfItsLocksDisputed) {
+  bob_.Ask("SET c late NX PX 10");
+  for (const bool is_refused : {true, false}) {
+    Advance(2s);
+    bob_.Ask("SET k v NX PX 1000\r\nSET c v NX PX 1000");
+    EXPECT_EQ(Eval("r('del', 'k') return r('del', 'c')") != kOne, is_refused);
+  }
+}
+
 TEST_F(RedisScriptKeysTest, PlainCommandsSeeACompanion) {
   Eval(kTake + "r('set', 'c', 'v', 'ex', 9)");
   EXPECT_EQ(bob_.Ask("GET c"), "$1\r\nv\r\n");

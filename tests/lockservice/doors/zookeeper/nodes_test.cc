@@ -109,6 +109,18 @@ TEST_F(ZooKeeperNodesTest, S34_AWaiterSeesItsPlaceholderWithAndWithoutItsNumbers
   EXPECT_EQ(one.Ask(Exists("/a/" + alias)).code, Code::kNoNode);
 }
 
+TEST_F(ZooKeeperNodesTest, TheAliasesOfTwoLocksGoInOneCommand) {
+  const std::vector<Claim> both{{"/a"}, {"/b"}};
+  const auto held = std::get<Taken>(*rig.gateway.Native(Take{both}));
+  for (const Claim& lock : both) {
+    one.Ask(Create(lock.name));
+    one.Ask(Create(lock.name + "/4711-lock-", "", kContender));
+    one.Ask(Exists(lock.name + "/4711-lock-0000000001", Watching::kYes));
+  }
+  rig.gateway.Native(Give{both, {}, held.token});
+  EXPECT_EQ(one.TakeEvents().size(), 2U);
+}
+
 TEST_F(ZooKeeperNodesTest, S34_AWriterThatBecomesAReaderStaysAheadOfAnotherDoorsWaiter) {
   one.Ask(Create("/a"));
   const std::string writer = one.Ask(Create("/a/w__WRIT__", "", kContender)).Text();
