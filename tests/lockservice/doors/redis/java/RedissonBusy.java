@@ -42,7 +42,13 @@ public final class RedissonBusy {
 
   private static void use(RLock lock, AtomicInteger holders) {
     repeat(() -> {
-      lock.lock();
+      try {
+        lock.lock();
+      } catch (org.redisson.client.RedisException error) {
+        // Redisson does not repeat a SUBSCRIBE that it could not write to a closed connection.
+        if (!(error.getCause() instanceof java.nio.channels.ClosedChannelException)) throw error;
+        return;
+      }
       Scene.expect(holders.incrementAndGet() == 1, lock.getName() + " has two holders");
       int entries = lock.getHoldCount();
       Scene.expect(entries == 1, lock.getName() + " has " + entries + " entries");
