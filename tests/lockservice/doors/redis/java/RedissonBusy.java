@@ -46,7 +46,9 @@ public final class RedissonBusy {
         lock.lock();
       } catch (org.redisson.client.RedisException error) {
         // Redisson does not repeat a SUBSCRIBE that it could not write to a closed connection.
-        if (!(error.getCause() instanceof java.nio.channels.ClosedChannelException)) throw error;
+        boolean wasClosed = error.getCause() instanceof java.nio.channels.ClosedChannelException
+            || error.getMessage().contains("Can't write command: (SUBSCRIBE)");
+        if (!wasClosed) throw error;
         return;
       }
       Scene.expect(holders.incrementAndGet() == 1, lock.getName() + " has two holders");
