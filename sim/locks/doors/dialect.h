@@ -61,6 +61,7 @@ struct DoorAttempt {
   bool is_held = false;              // the client had been told of its grant
   std::uint64_t way = 0;             // which of its forms it had
   bool has_steps = false;            // it may fail after a grant that is over by then
+  bool only_leaves_queue = false;    // it is a release, but not of a hold that was entered
   bool is_blind = false;             // it may act on another's lock
   std::chrono::milliseconds wait{};  // for so long its answer may wait; 0: no time was given
 

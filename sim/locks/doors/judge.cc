@@ -286,8 +286,10 @@ void DoorJudge::OnReleaseAnswered(const Exchange& exchange, const DoorAnswer& an
   using enum DoorAnswer::Kind;
   const DoorAttempt& attempt = exchange.attempt;
   if (answer.kind != kYes && answer.kind != kLost) return;
-  // Consul's door makes a session with a lock-delay expire.
-  const bool may_linger = attempt.lock_delay > Duration{} && attempt.ends_lease;
+  // Consul's door makes a session with a lock-delay expire. A broken holder that asks again and
+  // then leaves the queue may still work under its first entry, so that hold runs out too.
+  const bool may_linger =
+      (attempt.lock_delay > Duration{} && attempt.ends_lease) || attempt.only_leaves_queue;
   for (const std::string& name : attempt.names) {
     const bool is_over = Ever(exchange, name, [&, token = TokenOf(attempt, name)](const State& s) {
       return token == Token{} || s.token != token || (may_linger && s.is_lost);

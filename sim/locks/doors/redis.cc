@@ -271,6 +271,7 @@ std::string SayAsFairLock(DoorStep step, DoorAttempt& attempt, Random& random) {
     return ScriptCallOf(redisson::FairLock, {key}, {ttl, attempt.note});
   if (step == DoorStep::kRetime) return ScriptCallOf(redisson::Renew, {key}, {ttl, attempt.note});
   if (step != DoorStep::kRelease) return SayAsHolder(step, attempt, random);
+  attempt.only_leaves_queue = !attempt.is_held;
   if (attempt.is_held)
     return ScriptCallOf(redisson::Unlock, {key, "channel"}, {"0", ttl, attempt.note});
   return ScriptCallOf(redisson::LeaveQueue, {"redisson_lock_queue:{" + key + "}"}, {attempt.note});
