@@ -188,10 +188,8 @@ std::optional<std::string> AliasOf(const KeyRecord& placeholder, const KeyRecord
   const std::string lock = LockOf(contender.name);
   const std::string without_ids =
       WithoutSessionId(StemOfPlaceholder(stem, LooksRandom), contender.lease);
-  std::string alias = AsOfAWriter(WithWordsOfLock(without_ids, stem, lock),
-                                  WithoutNumberedWords(StemOfPlaceholder(without_ids)), lock);
-  if (!stem.starts_with(lock.substr(lock.rfind('/') + 1)))
-    alias = WithoutSessionId(alias, contender.lease);
+  const std::string alias = AsOfAWriter(WithWordsOfLock(without_ids, stem, lock),
+                                        WithoutNumberedWords(StemOfPlaceholder(without_ids)), lock);
   const std::string beginning = contender.name.substr(0, parent) + alias;
   if (placeholder.name.starts_with(beginning)) return std::nullopt;
   return fmt::format("{}{:010}", beginning, SequenceOf(contender.name) - 1);

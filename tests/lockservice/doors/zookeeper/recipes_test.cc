@@ -49,8 +49,8 @@ TEST(ZooKeeperRecipesTest, AnAliasHasNumbersAndDatesButNoId) {
     return AliasOf({.name = ClaimOfContender(stem, LeaseId{77}).value().placeholder + "0000000000"},
                    {.name = stem + "0000000002", .lease = LeaseId{77}});
   };
-  for (const std::string stem :
-       {"/order-1234567890-lock-", "/job-2027-01-01-lock-", "/db-47110815-edit-lock-"})
+  for (const std::string stem : {"/order-1234567890-lock-", "/job-2027-01-01-lock-",
+                                 "/db-47110815-edit-lock-", "/orders/77/order-77-lock-"})
     EXPECT_EQ(alias_of(stem), stem + "0000000001");
   for (const char* stem : {"/lock-", "/x-77-lock-", "/3fa85f64-5717-lock-", "/123__lock__"})
     EXPECT_EQ(alias_of(stem), std::nullopt) << stem;
