@@ -18,7 +18,6 @@ namespace {
 // Time for a lane to open its session, so that a short wait for a free lock does not fail.
 constexpr std::chrono::seconds kFirstWaitMin{1};
 
-constexpr std::size_t kWaitLanes = 5;  // the last one for the reserve of the budget
 constexpr std::size_t kBytesOfARequest = 1024;
 constexpr std::size_t kLongBytes = kBytesOfARequest + 4096;
 
@@ -31,6 +30,13 @@ std::size_t BytesOf(const Operation& operation) {
   if (free != nullptr && free->names.size() == 1)
     return kBytesOfARequest + (free->proof.note ? free->proof.note->size() : 0);
   return kBytesOfARequest + paxos::Encode(operation).size();
+}
+
+ClientOptions OptionsOfLanes(ClientOptions cluster, const GatewayLimits& limits) {
+  // The leader is one of few, and near.
+  cluster.backoff_max = std::chrono::milliseconds{100};
+  cluster.calls_max += limits.bytes_max / kBytesOfARequest;  // reads and watches share a lane
+  return cluster;
 }
 
 // As Node::status() has it, which is too much work for each turn.
@@ -62,24 +68,16 @@ paxos::Status CheckNoFork(const Server& server) {
 
 ClusterGateway::ClusterGateway(Platform& platform, const Server& server, Access& access,
                                ClientOptions cluster, GatewayLimits limits)
-    : platform_(platform), server_(server), access_(access), limits_(limits) {
-  // The leader is one of few, and near.
-  cluster.backoff_max = std::chrono::milliseconds{100};
-  cluster.calls_max += limits.bytes_max / kBytesOfARequest;  // reads and watches share a lane
+    : platform_(platform),
+      server_(server),
+      access_(access),
+      limits_(limits),
+      lanes_(platform, server, OptionsOfLanes(std::move(cluster), limits),
+             [this](std::uint64_t id, const CallResult& result) { OnResult(id, result); }) {
   for (const Kind kind : {Kind::kCall, Kind::kWait, Kind::kRead, Kind::kWatch})
     BudgetOf(kind).SetLimit(limits.bytes_max);
-  budgets().waits.SetLimit((kWaitLanes - 1) * limits.waits_per_lane_max);
-  while (lanes_.size() < 2 + kWaitLanes) {
-    cluster.seed = platform.Draw();
-    lanes_.emplace_back(platform, cluster, [this](std::uint64_t id, const CallResult& result) {
-      OnResult(id, result);
-    });
-  }
-  if (server.node().replica().options().has_joined) {
-    cluster.seed = platform.Draw();
-    home_lane_.emplace(platform, cluster, std::bind_front(&ClusterGateway::OnResult, this));
-  }
-  FollowMembers();
+  // The last lane is for the reserve of the budget.
+  budgets().waits.SetLimit((Lanes::kForWaits - 1) * limits.waits_per_lane_max);
   platform_.AddTurnHandler(*this);
 }
 
@@ -120,8 +118,7 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
     asked.kind = Kind::kRead;
   fit = TakeRoom(caller, asked, bytes);
   if (!fit.ok()) return Refuse(std::move(fit));
-  asked.lane = asked.kind == Kind::kWait ? LaneForAWait(asked)
-                                         : &lanes_.at(asked.kind == Kind::kRead ? 1 : 0);
+  asked.lane = LaneForACall(asked);
   if (asked.lane == nullptr) {
     return Refuse(paxos::Status{paxos::ErrorCode::kOverloaded,
                                 "too many clients wait at this server (at most " +
@@ -147,7 +144,7 @@ void ClusterGateway::Send(std::uint64_t id, Asked& asked, Operation&& operation,
   auto* call = std::get_if<LeaseCall>(&operation);
   if (call != nullptr && leasing::NeedsReadFirst(*call)) {
     const std::string& name = std::get<KeepHeld>(call->action).names.front();
-    asked.lane = &lanes_.at(1);
+    asked.lane = &lanes_.ForLargeAnswers();
     asked.call = asked.lane->Read(asked.sent, id, DescribeLease{name}, kPatience);
     asked.keeping = std::make_unique<LeaseCall>(std::move(*call));
     return;
@@ -173,9 +170,7 @@ Pending ClusterGateway::Read(const Caller& caller, Query query, OnRead on_read) 
   if (!fit.ok()) return Refuse(std::move(fit));
   asked.connection = paxos::Crc32c(caller.remote);
   if (!access_.ReadsAll(caller)) asked.restricted = std::make_unique<Caller>(caller);
-  // Only the leader describes a lease, and a lane that went there would take its watches along.
-  const bool stays_here = is_read_replica_ && !std::holds_alternative<DescribeLease>(query);
-  asked.lane = stays_here ? &*home_lane_ : &lanes_.at(1);
+  asked.lane = &lanes_.ForRead(query);
   asked.call = asked.lane->Read(now, last_id_, std::move(query),
                                 kPatience + (may_wait ? kWatchWaitMax : paxos::Duration{}));
   return {*this, last_id_};
@@ -296,12 +291,14 @@ paxos::Status ClusterGateway::TakeRoom(const Caller& caller, Asked& asked, std::
   return paxos::Status::Ok();
 }
 
-Lane* ClusterGateway::LaneForAWait(Asked& asked) {
+Lane* ClusterGateway::LaneForACall(Asked& asked) {
+  if (asked.kind == Kind::kRead) return &lanes_.ForLargeAnswers();
+  if (asked.kind != Kind::kWait) return &lanes_.ForCalls();
   asked.wait = {budgets().waits, asked.bytes.payer()};
-  for (std::size_t i = lanes_.size() - kWaitLanes; i < lanes_.size(); ++i) {
-    if (!asked.wait.HasRoomFor(1) || lanes_[i].pending() >= limits_.waits_per_lane_max) continue;
+  Lane* lane = lanes_.ForAWait(limits_.waits_per_lane_max);
+  if (lane != nullptr && asked.wait.HasRoomFor(1)) {
     asked.wait.Resize(1);
-    return &lanes_[i];
+    return lane;
   }
   asked.wait.CountRefusal();
   return nullptr;
@@ -332,24 +329,6 @@ void ClusterGateway::GiveUpCalls() {
   }
   for (const std::uint64_t id : sent)
     GiveUp(id, {paxos::ErrorCode::kTimeout, "this server stops; the outcome is unknown"});
-}
-
-// [M1]
-void ClusterGateway::FollowMembers() {
-  const paxos::Replica& replica = server_.node().replica();
-  const std::uint64_t version = replica.configurations().newest().version;
-  if (std::exchange(members_version_, version) == version) return;
-  const paxos::Configuration known = replica.KnownMembers();
-  std::vector<std::string> addresses;
-  addresses.reserve(known.members.size());
-  for (const paxos::MemberInfo& member : known.members)
-    if (member.role != paxos::MemberRole::kReadReplica) addresses.push_back(member.client_address);
-  for (Lane& lane : lanes_) lane.SetServers(addresses);
-  if (!home_lane_) return;
-  const paxos::NodeId self = replica.options().self;
-  is_read_replica_ = known.IsReadReplica(self);
-  home_lane_->SetServers(addresses);
-  home_lane_->client().SetHome(is_read_replica_ ? known.Find(self)->client_address : "");
 }
 
 void ClusterGateway::FollowQuorum() {
@@ -386,7 +365,7 @@ void ClusterGateway::SpreadChanges() {
   if (spreading_ != 0 || std::exchange(spread_, newest) == newest) return;
   if (leader_ != server_.node().replica().options().self) return;
   spreading_ = ++last_id_;
-  lanes_.at(1).Read(platform_.Now(), spreading_, GetTotals{}, kPatience);
+  lanes_.ForLargeAnswers().Read(platform_.Now(), spreading_, GetTotals{}, kPatience);
   wants_turn_ = true;
 }
 
@@ -403,7 +382,7 @@ paxos::Instant ClusterGateway::OnTurn(paxos::Instant now) {
   const std::optional<paxos::NodeId> leader = LeaderOf(server_.node());
   if (leader && leader != leader_) ++leader_changes_;
   leader_ = leader;
-  FollowMembers();
+  lanes_.FollowMembers();
   FollowQuorum();
   FollowRules();
   is_calling_back_ = true;
@@ -474,7 +453,7 @@ void ClusterGateway::OnDeadline(std::uint64_t id, Asked& asked, const CallResult
     return Finish(id, StatusOf({CallFailure::kTimedOut}, asked.lane->trouble()));
   LeaseCall call = std::move(*std::exchange(asked.keeping, nullptr));
   call.action = leasing::AfterRead(std::get<KeepHeld>(call.action), *view, read->index);
-  asked.lane = &lanes_.front();
+  asked.lane = &lanes_.ForCalls();
   asked.call = asked.lane->Call(platform_.Now(), id, std::move(call), kPatience);
   wants_turn_ = true;
 }
@@ -510,13 +489,13 @@ void ClusterGateway::OnTake(std::uint64_t id, Asked& asked, paxos::Result<Operat
   if (is_fresh || !asked.on_reply) return Finish(id, OperationReply(*std::move(taking.granted)));
   if (++taking.renewals > kLateRenewalsMax) return Finish(id, GrantedInVain());
   asked.sent = now;
-  asked.lane = &lanes_.front();
+  asked.lane = &lanes_.ForCalls();
   asked.call = asked.lane->Call(now, id, LeaseCall{asked.tenant, taking.Renewal()}, kPatience);
   wants_turn_ = true;
 }
 
 void ClusterGateway::CloseUnheard(const Tenant& tenant, LeaseId lease) {
-  lanes_.front().Call(platform_.Now(), 0, LeaseCall{tenant, CloseLease{lease}}, kPatience);
+  lanes_.ForCalls().Call(platform_.Now(), 0, LeaseCall{tenant, CloseLease{lease}}, kPatience);
   wants_turn_ = true;
 }
 

@@ -2,14 +2,10 @@
 //
 //   door --Call--> Access --> Lane --native protocol--> the leader, be it this server or another
 //        --Peek--> Access --> this server's state
-//
-// Calls that never wait share one lane. Waits have lanes of their own, since each call of a session
-// names all of its waits, and so have reads and edits, whose answers can be large.
 #pragma once
 
 #include <array>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -20,7 +16,7 @@
 #include "lockservice/access/access.h"
 #include "lockservice/doors/gateway.h"
 #include "lockservice/doors/gateway/applied_waits.h"
-#include "lockservice/doors/gateway/lane.h"
+#include "lockservice/doors/gateway/lanes.h"
 #include "lockservice/doors/gateway/permitted_waits.h"
 #include "lockservice/doors/gateway/taking.h"
 #include "lockservice/doors/kit/work_queue.h"
@@ -120,7 +116,6 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   void Forget(std::uint64_t id) override;
   paxos::Instant OnTurn(paxos::Instant now) override;
   void OnResume(paxos::Instant now) override;
-  void FollowMembers();
   void FollowQuorum();
   void FollowRules();
   void FollowApplied();
@@ -133,7 +128,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   Budget& BudgetOf(Kind kind);
   void Send(std::uint64_t id, Asked& asked, Operation&& operation,
             std::optional<paxos::Duration> wait_max);
-  Lane* LaneForAWait(Asked& asked);
+  Lane* LaneForACall(Asked& asked);
 
   void OnResult(std::uint64_t id, const CallResult& result);
   void FinishRead(std::uint64_t id, ReadResult read);
@@ -151,10 +146,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   const Server& server_;
   Access& access_;
   const GatewayLimits limits_;
-  std::deque<Lane> lanes_;  // for calls, for reads and edits, and then those for waits
-  // [M2] A read replica's reads have a lane of their own, since edits take theirs to the leader.
-  std::optional<Lane> home_lane_;
-  bool is_read_replica_ = false;
+  Lanes lanes_;
   std::map<std::uint64_t, Asked> asked_;
   std::vector<std::pair<std::uint64_t, paxos::Result<OperationReply>>> refusals_;  // of this turn
   PermittedWaits permitted_waits_{access_};
@@ -178,7 +170,6 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   paxos::CommandIndex heard_{};  // the latest that a request may have to catch up with
   std::function<void()> when_cut_off_{};
   std::uint64_t leader_changes_ = 0;
-  std::optional<std::uint64_t> members_version_{};  // that the lanes know
   std::array<DoorCounts, static_cast<std::size_t>(Door::kZooKeeper) + 1> counts_{};
 };
 
