@@ -45,6 +45,14 @@ bool NamesOwnerIn(std::string_view value, std::string_view word, std::string_vie
          (!IntegerOf(word) || (value.starts_with(word) && std::ranges::none_of(value, is_letter)));
 }
 
+// As "4711" in "4711:write". A count is shorter, and a time is longer.
+bool MayBeProcessIdIn(std::string_view value, std::string_view word) {
+  constexpr std::size_t kDigitsMin = 3;
+  constexpr std::size_t kDigitsMax = 9;
+  return word.size() >= kDigitsMin && word.size() <= kDigitsMax && IntegerOf(word) &&
+         value.starts_with(word) && IsFieldOf(value, word);
+}
+
 paxos::Status CannotChange() {
   return Wrong(
       "the script would change a lock that is broken, shared, another user's, or held with another "
@@ -121,7 +129,8 @@ bool ScriptKeys::KeepsOwner(const std::string& name, const std::string& value) c
   // A lock without a TTL has its end in its value, which a successor reads and then compares.
   if (owner == before && view.lease->deadline) return true;
   const auto is_new_owner = [&](std::string_view word) {
-    return NamesOwnerIn(value, word, name) && !IsFieldOf(before, word);
+    return (NamesOwnerIn(value, word, name) || MayBeProcessIdIn(value, word)) &&
+           !IsFieldOf(before, word);
   };
   const auto digits =
       std::ranges::count_if(owner, [](unsigned char sign) { return std::isdigit(sign) != 0; });

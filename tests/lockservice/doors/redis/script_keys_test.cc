@@ -72,6 +72,17 @@ TEST_F(RedisScriptKeysTest, NoSharedWordGivesARivalTheHoldersToken) {
   EXPECT_EQ(Eval("return 0 + r('pttl', 'k')"), ":9000\r\n");
 }
 
+TEST_F(RedisScriptKeysTest, ANewProcessIdGetsANewTokenUnlikeANewCountOrTime) {
+  const std::string rewrite =
+      "redis.call('get', 'k') return redis.call('set', 'k', ARGV[1] .. ':' .. ARGV[2], 'keepttl')";
+  ann_.Ask("SET k 4711:web NX PX 9000");
+  for (const std::string number : {"4712", "2", "1800000000"}) {
+    const Token token = HolderOf("k").token;
+    EXPECT_EQ(bob_.AskWords({"EVAL", rewrite, "1", "k", number, "web"}), kOk);
+    EXPECT_EQ(HolderOf("k").token > token, number == "4712") << number;
+  }
+}
+
 TEST_F(RedisScriptKeysTest, ACounterCannotStandInForALock) {
   EXPECT_EQ(CodeOf(Eval("return r('exists', 'c') == 0 and r('incr', 'k') == 1")), "-ERR");
 }
