@@ -34,6 +34,9 @@ final class Redissons {
       servers.setSslTruststorePassword("public");
       servers.setUsername(System.getProperty("user"));
       servers.setPassword(System.getProperty("password"));
+      // The pools keep their first size, so that no renewal waits for a burst of handshakes.
+      if (mode.equals("sentinel"))
+        config.useSentinelServers().setMasterConnectionPoolSize(24).setSlaveConnectionPoolSize(24);
     }
     return Redisson.create(config);
   }
