@@ -317,6 +317,11 @@ void ZooKeeperClient::OnChildren(Instant now, Code code, Reader& in) {
     paths.insert(path);
     if (path.starts_with(parent + Mark())) own.push_back(path);
   }
+  // An alias keeps the session's id if the lock's path has that number too. It is listed last,
+  // although its sequence number is lower, so a recipe that takes the first match finds its node.
+  if (!options_.names_nodes_as_curator && attempt_.name().ends_with("-" + ShortText(session_.id)) &&
+      own.size() == 2 && own.back() < own.front())
+    own.pop_back();
   if (const auto seen = session_.watched_children.find(attempt_.name());
       seen != session_.watched_children.end())
     PAXOS_CHECK("INV-32", seen->second == paths, attempt_.name());
