@@ -10,7 +10,6 @@
 
 #include "lockservice/client/deadline_io.h"
 #include "lockservice/reason.h"
-#include "net/service/future.h"
 #include "paxos/check.h"
 
 namespace lockservice {
@@ -192,7 +191,7 @@ void SessionThread::SetUpThread() {
   for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL}) sigdelset(&signals, fault);
   pthread_sigmask(SIG_SETMASK, &signals, nullptr);
   running = this;
-  paxos::service::detail::LetThisThreadWait();  // a callback may call a Service, and wait
+  paxos::net::detail::LoopThreadMark() = false;  // a callback may call a Service, and wait
 }
 
 // The runtime ends next, with its thread.

@@ -15,7 +15,7 @@
 #include "lockservice/client/client_io.h"
 #include "lockservice/client/delivery.h"
 #include "lockservice/client/session_io.h"
-#include "net/service/parts/loop.h"
+#include "net/loop.h"
 
 namespace lockservice {
 
@@ -142,7 +142,7 @@ class SessionThread final : public std::enable_shared_from_this<SessionThread>,
   bool is_closed_by_callback_ = false;
   bool is_awaited_by_callback_ = false;
   std::string last_trouble_;
-  paxos::service::detail::Loop loop_{nullptr};
+  paxos::net::detail::Loop loop_{nullptr};
   std::optional<ClientLoop> link_;  // until the loop ends
 };
 

@@ -9,7 +9,7 @@
 #include "lockservice/lockd/new_disk.h"
 #include "lockservice/program.h"
 #include "lockservice/saved_state.h"
-#include "net/service/parts/names.h"
+#include "net/service/names.h"
 
 namespace lockservice {
 

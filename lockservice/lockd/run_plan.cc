@@ -9,7 +9,7 @@
 #include "lockservice/lockd/directory/notes.h"
 #include "lockservice/lockd/members/contact.h"
 #include "lockservice/server/server_io.h"
-#include "net/service/parts/names.h"
+#include "net/service/names.h"
 #include "storage/data_directory.h"
 
 namespace lockservice {

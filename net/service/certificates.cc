@@ -1,7 +1,7 @@
 #include "net/service/certificates.h"
 
 #include "net/service/admin/authority_folder.h"
-#include "net/service/parts/names.h"
+#include "net/service/names.h"
 #include "storage/files/file_system.h"
 
 namespace paxos::service {

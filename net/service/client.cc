@@ -4,9 +4,9 @@
 #include <optional>
 #include <utility>
 
-#include "net/service/parts/inquiries.h"
-#include "net/service/parts/loop.h"
-#include "net/service/parts/read_route.h"
+#include "net/loop.h"
+#include "net/service/client/inquiries.h"
+#include "net/service/client/read_route.h"
 
 namespace paxos::service {
 
@@ -111,7 +111,7 @@ class Client::Running : public std::enable_shared_from_this<Running> {
     });
   }
 
-  std::optional<detail::Loop> loop_;
+  std::optional<net::detail::Loop> loop_;
   Log log_;
   Duration timeout_{};
   std::unique_ptr<Caller> caller_;

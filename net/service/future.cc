@@ -1,20 +1,15 @@
 #include "net/service/future.h"
 
-#include "net/service/parts/loop.h"
+#include "net/loop.h"
 
 namespace paxos::service {
-namespace {
 
-thread_local bool is_loop_thread = false;
+using net::detail::LoopThreadMark;
 
-}  // namespace
+LoopThread::LoopThread() : was_one_(std::exchange(LoopThreadMark(), true)) {}
+LoopThread::~LoopThread() { LoopThreadMark() = was_one_; }
 
-LoopThread::LoopThread() : was_one_(std::exchange(is_loop_thread, true)) {}
-LoopThread::~LoopThread() { is_loop_thread = was_one_; }
-
-void detail::LetThisThreadWait() { is_loop_thread = false; }
-
-bool IsLoopThread() { return is_loop_thread || detail::Loop::IsHostedByThisThread(); }
+bool IsLoopThread() { return LoopThreadMark() || net::detail::Loop::IsHostedByThisThread(); }
 
 Status WouldWaitForItself() {
   return Status(ErrorCode::kInvalidArgument,

@@ -31,11 +31,6 @@ class LoopThread {
   bool was_one_;
 };
 
-namespace detail {
-// Ends the mark of a LoopThread, for a loop that no Future depends on.
-void LetThisThreadWait();
-}  // namespace detail
-
 // Whether this thread runs the loop of a service or of a client, or the io_context of either.
 bool IsLoopThread();
 Status WouldWaitForItself();

@@ -9,13 +9,13 @@
 #include <system_error>
 #include <utility>
 
+#include "net/loop.h"
 #include "net/service/host/directory.h"
 #include "net/service/host/group_metrics.h"
 #include "net/service/host/groups.h"
 #include "net/service/host/spread.h"
-#include "net/service/parts/loop.h"
-#include "net/service/parts/names.h"
-#include "net/service/parts/server.h"
+#include "net/service/names.h"
+#include "net/service/server/server.h"
 #include "net/shared_port.h"
 
 namespace paxos::service {
@@ -215,7 +215,7 @@ class Host::Running {
   detail::HostDirectory directory_;
   const std::shared_ptr<detail::HostThreads> threads_;
   const std::shared_ptr<detail::HostGroups> groups_ = std::make_shared<detail::HostGroups>();
-  detail::Loop loop_;  // for all below
+  net::detail::Loop loop_;  // for all below
   std::optional<net::detail::SharedPort> peers_;
   std::optional<net::detail::SharedPort> clients_;
   std::optional<net::Timer> next_spread_{std::in_place, loop_.runtime()};

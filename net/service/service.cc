@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "net/service/admin.h"
-#include "net/service/parts/admission.h"
-#include "net/service/parts/running_server.h"
+#include "net/service/server/admission.h"
+#include "net/service/server/running_server.h"
 #include "net/tls/early_certificate.h"
 
 namespace paxos::service {

@@ -3,7 +3,7 @@
 #include <deque>
 #include <optional>
 
-#include "net/service/parts/caller.h"
+#include "net/service/client/caller.h"
 
 namespace paxos::service {
 namespace detail {

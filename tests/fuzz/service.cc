@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "net/service/parts/server.h"
+#include "net/service/server/server.h"
 #include "paxos/session/client.h"
 #include "tests/fuzz/target.h"
 #include "tests/rig/free_ports.h"

@@ -7,8 +7,8 @@
 #include "net/service/admin/directory_facts.h"
 #include "net/service/admin/in_sessions.h"
 #include "net/service/admin/stored_state.h"
-#include "net/service/parts/names.h"
-#include "net/service/parts/setup.h"
+#include "net/service/names.h"
+#include "net/service/server/setup.h"
 #include "storage/files/directory_lock.h"
 #include "storage/witness.h"
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "net/service/options.h"
-#include "net/service/parts/server.h"
-#include "net/service/parts/watched_machine.h"
+#include "net/service/server/server.h"
+#include "net/service/server/watched_machine.h"
 
 namespace paxos::service::detail {
 

@@ -3,7 +3,7 @@
 #include <system_error>
 #include <utility>
 
-#include "net/service/parts/running_server.h"
+#include "net/service/server/running_server.h"
 
 namespace paxos::service::detail {
 

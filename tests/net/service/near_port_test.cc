@@ -1,7 +1,7 @@
-#include "net/service/parts/near_port.h"
+#include "net/service/client/near_port.h"
 
-#include "net/service/parts/client_ports.h"
-#include "net/service/parts/protocol.h"
+#include "net/service/protocol.h"
+#include "net/service/server/client_ports.h"
 #include "tests/net/service/cluster.h"
 
 namespace paxos::service::near_port_test {

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "net/service/certificates.h"
-#include "net/service/parts/names.h"
+#include "net/service/names.h"
 #include "net/tls/authority.h"
 #include "storage/data_directory.h"
 #include "storage/files/replace_file.h"

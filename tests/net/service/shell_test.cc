@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "net/service/certificates.h"
-#include "net/service/parts/names.h"
+#include "net/service/names.h"
 #include "net/tls/authority.h"
 #include "storage/data_directory.h"
 #include "storage/files/replace_file.h"

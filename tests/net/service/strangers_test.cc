@@ -3,7 +3,7 @@
 #include "net/runtime.h"
 #include "net/server_connection.h"
 #include "net/service/certificates.h"
-#include "net/service/parts/protocol.h"
+#include "net/service/protocol.h"
 #include "net/service/subscription.h"
 #include "net/tls/tls.h"
 #include "tests/net/service/desk.h"

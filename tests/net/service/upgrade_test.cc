@@ -1,6 +1,6 @@
 // A server's directory, and its peers, meet another program.
 #include "net/service/admin.h"
-#include "net/service/parts/history.h"
+#include "net/service/server/history.h"
 #include "net/service/typed_client.h"
 #include "paxos/typed/machine.h"
 #include "storage/sqlite_state.h"

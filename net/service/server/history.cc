@@ -1,9 +1,9 @@
-#include "net/service/parts/history.h"
+#include "net/service/server/history.h"
 
 #include <algorithm>
 #include <cstdlib>
 
-#include "net/service/parts/setup.h"
+#include "net/service/server/setup.h"
 #include "paxos/check.h"
 #include "paxos/codec/crc32c.h"
 #include "storage/files/file_system.h"

@@ -15,10 +15,10 @@
 
 #include "net/runtime.h"
 #include "net/server_connection.h"
+#include "net/service/client/near_port.h"
 #include "net/service/future.h"
 #include "net/service/options.h"
-#include "net/service/parts/near_port.h"
-#include "net/service/parts/protocol.h"
+#include "net/service/protocol.h"
 #include "net/tls/tls.h"
 #include "paxos/session/client.h"
 

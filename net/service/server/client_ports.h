@@ -8,8 +8,8 @@
 
 #include "net/client_listener.h"
 #include "net/listener.h"
+#include "net/service/client/near_port.h"
 #include "net/service/log.h"
-#include "net/service/parts/near_port.h"
 #include "paxos/session/requests.h"
 
 namespace paxos::service {

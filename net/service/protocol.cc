@@ -1,4 +1,4 @@
-#include "net/service/parts/protocol.h"
+#include "net/service/protocol.h"
 
 namespace paxos::service {
 namespace {

@@ -1,4 +1,4 @@
-#include "net/service/parts/watched_machine.h"
+#include "net/service/server/watched_machine.h"
 
 #include <utility>
 

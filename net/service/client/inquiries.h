@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "net/service/parts/caller.h"
-#include "net/service/parts/history.h"
+#include "net/service/client/caller.h"
+#include "net/service/server/history.h"
 
 namespace paxos::service {
 

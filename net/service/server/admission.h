@@ -2,7 +2,7 @@
 #pragma once
 
 #include "net/service/options.h"
-#include "net/service/parts/setup.h"
+#include "net/service/server/setup.h"
 #include "paxos/session/service_machine.h"
 
 namespace paxos::service {

@@ -1,14 +1,13 @@
-#include "net/service/parts/loop.h"
+#include "net/loop.h"
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <map>
 #include <utility>
 
-#include "net/service/future.h"
 #include "paxos/check.h"
 
-namespace paxos::service::detail {
+namespace paxos::net::detail {
 namespace {
 
 struct Hosts {
@@ -24,10 +23,14 @@ Hosts& AllHosts() {
 
 }  // namespace
 
+bool& LoopThreadMark() {
+  thread_local bool is_marked = false;
+  return is_marked;
+}
+
 Loop::Loop(boost::asio::io_context* io)
     : io_(io),
-      runtime_(io == nullptr ? std::make_shared<net::Runtime>()
-                             : std::make_shared<net::Runtime>(*io)) {
+      runtime_(io == nullptr ? std::make_shared<Runtime>() : std::make_shared<Runtime>(*io)) {
   if (io_ == nullptr) return;
   const std::lock_guard lock(AllHosts().mutex);
   ++AllHosts().contexts[io_];
@@ -49,7 +52,7 @@ bool Loop::IsHostedByThisThread() {
   });
 }
 
-void Loop::Start(net::Runtime::AtStop tear_down, std::function<void()> when_gone) {
+void Loop::Start(Runtime::AtStop tear_down, std::function<void()> when_gone) {
   const auto gone = std::make_shared<std::promise<void>>();
   gone_ = gone->get_future();
   auto end = [this, gone, tear_down = std::move(tear_down),
@@ -71,7 +74,7 @@ void Loop::Start(net::Runtime::AtStop tear_down, std::function<void()> when_gone
   }
   if (io_ != nullptr) return std::shared_ptr(runtime_)->Start(std::move(end));
   thread_ = std::thread([this, end = std::move(end)] {
-    const LoopThread mark;
+    LoopThreadMark() = true;
     must_not_join_ = std::this_thread::get_id();
     try {
       runtime_->Run();
@@ -94,13 +97,14 @@ void Loop::Join() {
     if (thread_.joinable()) return thread_.join();
     if (!gone_.valid()) return;
     std::unique_lock lock(mutex_);
-    const std::shared_ptr<net::Runtime> hosted = elsewhere_ ? nullptr : runtime_;
+    const std::shared_ptr<Runtime> hosted = elsewhere_ ? nullptr : runtime_;
     lock.unlock();
-    const LoopThread mark;
+    const bool was_marked = std::exchange(LoopThreadMark(), true);
     if (hosted != nullptr) hosted->Finish();
+    LoopThreadMark() = was_marked;
     gone_.wait();
     ForgetContext();
   });
 }
 
-}  // namespace paxos::service::detail
+}  // namespace paxos::net::detail

@@ -1,4 +1,4 @@
-#include "net/service/parts/inquiries.h"
+#include "net/service/client/inquiries.h"
 
 #include <optional>
 #include <utility>

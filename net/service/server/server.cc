@@ -1,10 +1,10 @@
-#include "net/service/parts/server.h"
+#include "net/service/server/server.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "net/service/host/hosted_group.h"
-#include "net/service/parts/watched_machine.h"
+#include "net/service/server/watched_machine.h"
 #include "net/slices.h"
 #include "net/tls/owned_nonce.h"
 #include "paxos/health.h"

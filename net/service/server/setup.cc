@@ -1,9 +1,9 @@
-#include "net/service/parts/setup.h"
+#include "net/service/server/setup.h"
 
 #include <filesystem>
 #include <set>
 
-#include "net/service/parts/names.h"
+#include "net/service/names.h"
 #include "storage/data_directory.h"
 #include "storage/files/replace_file.h"
 #include "storage/making.h"

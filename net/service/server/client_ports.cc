@@ -1,11 +1,11 @@
-#include "net/service/parts/client_ports.h"
+#include "net/service/server/client_ports.h"
 
 #include <utility>
 
 #include "net/runtime.h"
 #include "net/service/admin/download.h"
 #include "net/service/certificates.h"
-#include "net/service/parts/protocol.h"
+#include "net/service/protocol.h"
 
 namespace paxos::service {
 namespace {

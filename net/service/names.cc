@@ -1,4 +1,4 @@
-#include "net/service/parts/names.h"
+#include "net/service/names.h"
 
 #include <algorithm>
 

@@ -11,12 +11,16 @@
 #include <utility>
 
 #include "net/runtime.h"
-#include "storage/post.h"
 
-namespace paxos::service::detail {
+namespace paxos::net::detail {
+
+// This thread runs callbacks that others wait for, so it must not wait for a Future itself.
+bool& LoopThreadMark();
 
 class Loop {
  public:
+  using Elsewhere = std::function<void(std::function<void()>)>;
+
   // Null: a thread of its own. Once it is started, Join must be called before it is destroyed.
   explicit Loop(boost::asio::io_context* io);
   ~Loop();
@@ -24,15 +28,15 @@ class Loop {
   Loop& operator=(const Loop&) = delete;
 
   // Before Start, and on the loop.
-  net::Runtime& runtime() { return *runtime_; }
+  Runtime& runtime() { return *runtime_; }
   // When the runtime has stopped, `tear_down` destroys what was built on it. The runtime goes next,
   // with its sockets and signals, and then `when_gone` is called. If either throws, the process
   // ends.
-  void Start(net::Runtime::AtStop tear_down, std::function<void()> when_gone = {});
+  void Start(Runtime::AtStop tear_down, std::function<void()> when_gone = {});
 
   // Before Start, for an io_context that runs until Join has returned. `elsewhere` gets the end of
   // the loop to run on a thread that may block, and Join waits as for a thread of its own.
-  void EndThrough(storage::Post elsewhere) { elsewhere_ = std::move(elsewhere); }
+  void EndThrough(Elsewhere elsewhere) { elsewhere_ = std::move(elsewhere); }
 
   // ---- from any thread
   // Does nothing once the runtime is gone.
@@ -49,13 +53,13 @@ class Loop {
   void ForgetContext();
 
   boost::asio::io_context* io_;  // until Join
-  storage::Post elsewhere_;
+  Elsewhere elsewhere_;
   std::mutex mutex_;  // for the end of `runtime_`
-  std::shared_ptr<net::Runtime> runtime_;
+  std::shared_ptr<Runtime> runtime_;
   std::future<void> gone_;
   std::once_flag joined_;
   std::thread thread_;
   std::atomic<std::thread::id> must_not_join_{};
 };
 
-}  // namespace paxos::service::detail
+}  // namespace paxos::net::detail

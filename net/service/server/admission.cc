@@ -1,12 +1,12 @@
-#include "net/service/parts/admission.h"
+#include "net/service/server/admission.h"
 
 #include <algorithm>
 
 #include "net/service/admin.h"
-#include "net/service/parts/history.h"
-#include "net/service/parts/inquiries.h"
-#include "net/service/parts/names.h"
-#include "net/service/parts/server.h"
+#include "net/service/client/inquiries.h"
+#include "net/service/names.h"
+#include "net/service/server/history.h"
+#include "net/service/server/server.h"
 #include "storage/making.h"
 
 namespace paxos::service {

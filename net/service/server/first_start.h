@@ -8,8 +8,8 @@
 #include <memory>
 #include <string>
 
-#include "net/service/parts/caller.h"
-#include "net/service/parts/setup.h"
+#include "net/service/client/caller.h"
+#include "net/service/server/setup.h"
 
 namespace paxos::service {
 

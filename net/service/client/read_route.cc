@@ -1,9 +1,9 @@
-#include "net/service/parts/read_route.h"
+#include "net/service/client/read_route.h"
 
 #include <functional>
 #include <utility>
 
-#include "net/service/parts/names.h"
+#include "net/service/names.h"
 
 namespace paxos::service::detail {
 

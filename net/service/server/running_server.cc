@@ -1,4 +1,4 @@
-#include "net/service/parts/running_server.h"
+#include "net/service/server/running_server.h"
 
 #include <csignal>
 #include <utility>

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "net/service/parts/caller.h"
+#include "net/service/client/caller.h"
 
 namespace paxos::service::detail {
 

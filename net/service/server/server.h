@@ -7,12 +7,12 @@
 #include <memory>
 
 #include "net/service/options.h"
-#include "net/service/parts/client_ports.h"
-#include "net/service/parts/database_watch.h"
-#include "net/service/parts/first_start.h"
-#include "net/service/parts/history.h"
-#include "net/service/parts/protocol.h"
-#include "net/service/parts/setup.h"
+#include "net/service/protocol.h"
+#include "net/service/server/client_ports.h"
+#include "net/service/server/database_watch.h"
+#include "net/service/server/first_start.h"
+#include "net/service/server/history.h"
+#include "net/service/server/setup.h"
 #include "net/service/shell.h"
 #include "net/tls/tls.h"
 #include "paxos/session/gate.h"

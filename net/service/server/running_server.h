@@ -6,9 +6,9 @@
 #include <mutex>
 #include <optional>
 
-#include "net/service/parts/loop.h"
-#include "net/service/parts/server.h"
-#include "net/service/parts/watched_machine.h"
+#include "net/loop.h"
+#include "net/service/server/server.h"
+#include "net/service/server/watched_machine.h"
 
 namespace paxos::service::detail {
 
@@ -47,7 +47,7 @@ class RunningServer {
   const Log log_;
   History history_;
   WatchedMachine machine_;
-  Loop loop_;
+  net::detail::Loop loop_;
   std::optional<net::Timer> publisher_{std::in_place, loop_.runtime()};
   std::unique_ptr<Server> server_;
   bool is_making_way_ = false;

@@ -1,10 +1,10 @@
-#include "net/service/parts/caller.h"
+#include "net/service/client/caller.h"
 
 #include <algorithm>
 #include <limits>
 #include <utility>
 
-#include "net/service/parts/names.h"
+#include "net/service/names.h"
 #include "net/tls/wanted_cluster.h"
 
 namespace paxos::service {

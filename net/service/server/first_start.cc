@@ -1,9 +1,9 @@
-#include "net/service/parts/first_start.h"
+#include "net/service/server/first_start.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "net/service/parts/inquiries.h"
+#include "net/service/client/inquiries.h"
 
 namespace paxos::service {
 namespace {

@@ -1,11 +1,11 @@
-#include "net/service/parts/near_port.h"
+#include "net/service/client/near_port.h"
 
 #include <atomic>
 #include <deque>
 #include <utility>
 
-#include "net/service/parts/client_ports.h"
-#include "net/service/parts/protocol.h"
+#include "net/service/protocol.h"
+#include "net/service/server/client_ports.h"
 
 namespace paxos::service::detail {
 namespace {
