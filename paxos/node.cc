@@ -304,27 +304,15 @@ Output Node::TakeOutput() {
 bool Node::Apply(Output& output) {
   if (failed()) return false;
   backlog_.Add(now_, output, issued_);
-  const bool takes_step = IsStepDue() && MayTakeStep();
-  if (takes_step) {
-    if (Status done = snapshots_.Do(applier_, *backlog_.NextStep()); !done.ok()) Fail(done);
-    backlog_.PopStep();
-  }
+  const detail::StateStep* const step = backlog_.DueStep(durable_);
+  const auto stepped = step != nullptr ? snapshots_.Do(applier_, *step) : std::nullopt;
+  if (stepped) backlog_.PopStep();
+  if (stepped && !stepped->ok()) Fail(*stepped);
   const bool has_applied = !failed() && applier_.ApplyAndReport(*replica_, backlog_);
   detail::OwnMachine machine = backlog_.summary();
-  if (IsMachineLent()) machine.since = std::min(machine.since, applier_.loan()->since);
+  if (IsMachineLent()) machine.since = std::min(machine.since, applier_.owner()->busy_since());
   replica_->OnBacklog(machine);
-  return takes_step || has_applied;
-}
-
-bool Node::IsStepDue() const {
-  const detail::StateStep* step = backlog_.NextStep();
-  return step != nullptr && step->after <= durable_;  // [K2]
-}
-
-bool Node::MayTakeStep() const {
-  const detail::Loan* const loan = applier_.loan();
-  if (loan == nullptr) return !applier_.IsSliceOver();
-  return !loan->is_out && (loan->saved || backlog_.NextStep()->restores);
+  return stepped || has_applied;
 }
 
 void Node::EndDoubtIfRecovered() {
@@ -490,8 +478,8 @@ NodeStatus Node::status() const {
 
 Instant Node::next_wakeup() const {
   if (!TakesInput()) return kNever;
-  const bool has_work =
-      backlog_.NextDelivery() != nullptr || IsStepDue() || applier_.has_reports_left();
+  const bool has_work = backlog_.NextDelivery() != nullptr ||
+                        backlog_.DueStep(durable_) != nullptr || applier_.has_reports_left();
   if (has_work && !IsMachineLent()) return now_;
   return std::min(replica_->next_wakeup(), NextLeaseLowering());
 }

@@ -27,8 +27,13 @@
 
 namespace paxos {
 namespace detail {
-class Worker;
-}
+// What a MachineOwner needs of its node.
+struct ApplyParts {
+  const Backlog& backlog;
+  const Applier& applier;
+  SnapshotCarrier& snapshots;
+};
+}  // namespace detail
 
 // What a node tells its owner. All calls come from Drain(); an implementation may call the node's
 // inputs from them.
@@ -133,6 +138,11 @@ class Node final : public StorageEvents {
   // the next turn, which next_wakeup asks for. The argument is the `now` of Drain, and so tells
   // turns apart. Events may then see a slot half applied. net::Slices is such a function.
   void SliceBy(std::function<bool(Instant turn)> is_over) { applier_.SliceBy(std::move(is_over)); }
+  // Internal, after Start: `owner` runs the state machine from here on.
+  detail::ApplyParts HandMachineTo(detail::MachineOwner& owner) {
+    applier_.SetOwner(owner);
+    return {backlog_, applier_, snapshots_};
+  }
 
   // When OnTime wants to be called next.
   [[nodiscard]] Instant next_wakeup() const;
@@ -142,7 +152,7 @@ class Node final : public StorageEvents {
   // The state machine has had all commands up to this slot.
   [[nodiscard]] Slot applied() const { return applier_.applied(); }
   [[nodiscard]] BacklogStatus backlog() const { return backlog_.status(now_); }
-  // A worker has the state machine, and nobody else may touch it (session/worker.h).
+  // A slice runs, and nobody else may touch the state machine (session/apply_scheduler.h).
   [[nodiscard]] bool IsMachineLent() const { return applier_.IsLent(); }
   // For operators, at any time, during a replay too.
   [[nodiscard]] NodeStatus status() const;
@@ -161,8 +171,6 @@ class Node final : public StorageEvents {
   }
 
  private:
-  friend class detail::Worker;
-
   Status Replay(const std::function<void(Slot at, Slot of)>& progress);
   void ReplayWhileHealing();
   [[nodiscard]] bool IsHealable(const Status& error) const {
@@ -183,8 +191,6 @@ class Node final : public StorageEvents {
   void Send(Output& output);
   void Serve(const Output& output);
   bool Apply(Output& output);  // whether anything was done
-  [[nodiscard]] bool IsStepDue() const;
-  [[nodiscard]] bool MayTakeStep() const;
   Result<std::string> ReadOrReplace(const SnapshotInfo& snapshot, std::uint64_t offset,
                                     std::size_t bytes_max);
   void Depart(Outgoing outgoing);

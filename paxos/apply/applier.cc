@@ -43,10 +43,10 @@ bool Applier::ApplyRestOf(Replica& replica, const Delivery& delivery, Backlog* b
   if (HasFailed()) return false;
   PAXOS_CHECK("K3", delivery.slot == applied_.next(), delivery.slot, applied_);  // a failure stays
   for (const std::size_t count = CommandsOf(delivery).size(); begun_ < count; ++begun_) {
-    if (loan_ != nullptr ? loan_->taken == loan_->applied.size() : IsSliceOver()) return false;
+    Applied* const ready = owner_ != nullptr ? owner_->TakeApplied() : nullptr;
+    if (owner_ != nullptr ? ready == nullptr : IsSliceOver()) return false;
     const ApplyContext context = ContextOf(delivery, begun_);
-    Applied applied = loan_ != nullptr ? std::move(loan_->applied[loan_->taken++])
-                                       : ApplyCommand(delivery, begun_);
+    Applied applied = ready != nullptr ? std::move(*ready) : ApplyCommand(delivery, begun_);
     has_worked_ = true;
     if (HasFailed()) return false;  // [K3]
     reply_digest_.Add(applied);
@@ -70,12 +70,13 @@ Applied Applier::ApplyCommand(const Delivery& delivery, std::size_t place) const
   return machine_.Apply(ContextOf(delivery, place), commands[place]);
 }
 
-void Applier::ApplyLent(const std::function<bool()>& is_over) const {
+void Applier::ApplyAhead(std::span<const Delivery> slots, const std::function<bool()>& is_over,
+                         std::vector<Applied>& results) const {
   std::size_t place = begun_;
-  for (const Delivery& delivery : loan_->deliveries) {
+  for (const Delivery& delivery : slots) {
     for (const std::size_t count = CommandsOf(delivery).size(); place < count; ++place) {
       if (HasDatabaseFailed() || is_over()) return;  // [K3]
-      loan_->applied.push_back(ApplyCommand(delivery, place));
+      results.push_back(ApplyCommand(delivery, place));
     }
     place = 0;
   }

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "paxos/apply/backlog.h"
-#include "paxos/apply/loan.h"
 #include "paxos/output.h"
 #include "paxos/reply_checks.h"
 #include "paxos/state_machine.h"
@@ -20,6 +19,20 @@ class Replica;
 }  // namespace paxos
 
 namespace paxos::detail {
+
+// What a checkpoint or a save gives. The state is null unless the step saves.
+using Saved = Result<std::unique_ptr<FrozenState>>;
+
+// Runs the state machine outside the node's turns (session/apply_scheduler.h). The next Drain takes
+// the results in as if it had called the machine itself, so events and replies have one path.
+class MachineOwner {
+ public:
+  virtual ~MachineOwner() = default;
+  // When the running slice began; kNever: none runs. Only then may the node call the other two.
+  [[nodiscard]] virtual Instant busy_since() const = 0;
+  virtual Applied* TakeApplied() = 0;  // the next command's result, or null
+  virtual std::optional<Saved> TakeSaved() = 0;
+};
 
 class Applier {
  public:
@@ -40,12 +53,13 @@ class Applier {
     return has_replayed_ && is_slice_over_ && is_slice_over_(turn_);
   }
 
-  // From here on it applies nothing itself, and takes the results that `loan` brings.
-  void LendThrough(Loan& loan) { loan_ = &loan; }
-  [[nodiscard]] Loan* loan() const { return loan_; }
-  [[nodiscard]] bool IsLent() const { return loan_ != nullptr && loan_->is_out; }
-  // On the worker: applies the loan's deliveries. `is_over` is asked before each command.
-  void ApplyLent(const std::function<bool()>& is_over) const;
+  // From here on it applies nothing in ApplyAndReport, and takes the owner's results.
+  void SetOwner(MachineOwner& owner) { owner_ = &owner; }
+  [[nodiscard]] MachineOwner* owner() const { return owner_; }
+  [[nodiscard]] bool IsLent() const { return owner_ != nullptr && owner_->busy_since() != kNever; }
+  // In the owner's slice: applies the backlog's next slots. `is_over` is asked before each command.
+  void ApplyAhead(std::span<const Delivery> slots, const std::function<bool()>& is_over,
+                  std::vector<Applied>& results) const;
 
   // Applies up to the backlog's next StateStep, and reports. False: it could do nothing.
   bool ApplyAndReport(Replica& replica, Backlog& backlog);
@@ -86,7 +100,7 @@ class Applier {
   ReplyDigest reply_digest_;
   std::vector<Reply> replies_;  // until their outcomes are reported, which find them by index
   std::function<bool(Instant)> is_slice_over_;
-  Loan* loan_ = nullptr;
+  MachineOwner* owner_ = nullptr;
   Instant turn_{};
   bool has_reports_left_ = false;  // the slice has ended at a read
   bool has_worked_ = false;

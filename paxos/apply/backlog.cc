@@ -42,6 +42,11 @@ const StateStep* Backlog::NextStep() const {
   return is_reached ? &steps_.front() : nullptr;
 }
 
+const StateStep* Backlog::DueStep(PersistSeq durable) const {
+  const StateStep* step = NextStep();
+  return step != nullptr && step->after <= durable ? step : nullptr;  // [K2]
+}
+
 const Delivery* Backlog::NextDelivery() const {
   return deliveries_.empty() || NextStep() != nullptr ? nullptr : &deliveries_.front().delivery;
 }

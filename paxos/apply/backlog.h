@@ -39,6 +39,8 @@ class Backlog {
   // What the machine does next. At most one of the two is not null.
   [[nodiscard]] const StateStep* NextStep() const;
   [[nodiscard]] const Delivery* NextDelivery() const;
+  // NextStep, once the log is durable so far that the step may be taken [K2].
+  [[nodiscard]] const StateStep* DueStep(PersistSeq durable) const;
   void PopStep() { steps_.erase(steps_.begin()); }
   void PopDelivery();
   // Appends the next deliveries, up to the next step, until they surely fill a slice.

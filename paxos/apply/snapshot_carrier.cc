@@ -98,12 +98,14 @@ Status SnapshotCarrier::BeginChanges() {
       .Annotate("write to the state machine's database");
 }
 
-Status SnapshotCarrier::Do(Applier& applier, const StateStep& step) {
+std::optional<Status> SnapshotCarrier::Do(Applier& applier, const StateStep& step) {
+  MachineOwner* const owner = applier.owner();
+  if (owner != nullptr ? applier.IsLent() : applier.IsSliceOver()) return std::nullopt;
   if (step.restores) return Restore(applier, step.at);
-  Loan* const loan = applier.loan();
-  Saved saved = loan != nullptr ? *std::exchange(loan->saved, std::nullopt) : Save(applier, step);
-  if (!saved) return saved.error();
-  if (step.saves) storage_.SaveSnapshot(WithReplies(applier, step.at), *std::move(saved));
+  std::optional<Saved> saved = owner != nullptr ? owner->TakeSaved() : Save(applier, step);
+  if (!saved) return std::nullopt;
+  if (!*saved) return saved->error();
+  if (step.saves) storage_.SaveSnapshot(WithReplies(applier, step.at), **std::move(saved));
   return Status::Ok();
 }
 

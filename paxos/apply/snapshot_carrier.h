@@ -27,9 +27,9 @@ class SnapshotCarrier {
   bool SkipIfDamaged(DurableState& durable);
   Status RestoreStored(Applier& applier, const SnapshotInfo& snapshot);
 
-  // The step that is next in the backlog.
-  Status Do(Applier& applier, const StateStep& step);
-  // The state machine's part of a checkpoint or a save, which a worker may do ahead of Do.
+  // The step that is next in the backlog. None: it has to wait for a slice.
+  std::optional<Status> Do(Applier& applier, const StateStep& step);
+  // The state machine's part of a checkpoint or a save, which a MachineOwner may do ahead of Do.
   Saved Save(const Applier& applier, const StateStep& step);
   // As Storage::ReadSnapshot, but has the newest snapshot replaced if it cannot be read.
   Result<std::string> Read(Replica& replica, const SnapshotInfo& snapshot, std::uint64_t offset,

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "paxos/session/worker.h"
+#include "paxos/session/apply_scheduler.h"
 
 namespace paxos::detail {
 
@@ -81,7 +81,7 @@ std::optional<SessionGate::Finding> SessionGate::Find(const Tie& tie,
   if (tie.instance != InstanceId{} && tie.instance != instance())
     return instance() == InstanceId{} ? std::nullopt : std::optional(Finding::kNotHere);
   const std::optional<Nonce> nonce =
-      worker_ != nullptr ? worker_->NonceOf(tie.session) : calls_.sessions().nonce(tie.session);
+      apply_ != nullptr ? apply_->NonceOf(tie.session) : calls_.sessions().nonce(tie.session);
   if (!nonce) return std::nullopt;
   const std::optional<SessionOwner> opener = OwnerIn(*nonce);
   const bool is_meant =

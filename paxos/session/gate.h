@@ -18,7 +18,7 @@
 
 namespace paxos::detail {
 
-class Worker;
+class ApplyScheduler;
 
 // The session that a request acts in; none for an Open or a Question.
 std::optional<SessionId> SessionNamedIn(const SessionRequestBody& body);
@@ -36,8 +36,8 @@ class SessionGate {
   // For a server whose sessions may have owners. The core has no digest of its own.
   using OwnNonce = Nonce (*)(SessionOwner owner, const Nonce& drawn);
   void OwnNoncesBy(OwnNonce function) { own_nonce_ = function; }
-  // For a server that lends its session table to `worker`, which must outlive the gate's use.
-  void LookUpBy(const Worker& worker) { worker_ = &worker; }
+  // For a server whose session table belongs to `apply`, which must outlive the gate's use.
+  void LookUpBy(const ApplyScheduler& apply) { apply_ = &apply; }
 
   // `encoded` is the payload of kTieRequest.
   void OnTies(ConnectionId connection, std::string_view encoded);
@@ -67,7 +67,7 @@ class SessionGate {
   SessionServer& calls_;
   SessionServerEvents& events_;
   OwnNonce own_nonce_ = nullptr;
-  const Worker* worker_ = nullptr;
+  const ApplyScheduler* apply_ = nullptr;
   std::map<ConnectionId, Ties> unchecked_;  // none is empty; a tie that does not fit stays
   std::set<ConnectionId> awaiting_instance_;
 };

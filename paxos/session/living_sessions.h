@@ -1,4 +1,4 @@
-// Foresees which sessions a Renew in the backlog will find alive, while a worker has the session
+// Foresees which sessions a Renew in the backlog will find alive, while a slice has the session
 // table [T1]. It keeps its own list of the sessions, each with a time up to which it surely lives.
 // Only Close and Tick end a session, and both can be read from the log. If a Tick may end it, the
 // keep-alive waits for the table's answer.
@@ -16,7 +16,7 @@ namespace paxos::detail {
 
 class LivingSessions {
  public:
-  // Before the table is lent. It costs only as much as has changed since the last call.
+  // Before each slice. It costs only as much as has changed since the last call.
   void Follow(const SessionTable& table);
   // For each command that the table has not applied yet, in order. For a Renew, it returns the
   // sessions that will surely be renewed.

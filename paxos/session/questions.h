@@ -1,5 +1,5 @@
-// The questions that may be answered [R1] and wait for the worker (worker.h). Connections take
-// turns, so a client with many slow questions delays another's by one of them.
+// The questions that may be answered [R1] and wait for a slice (apply_scheduler.h). Connections
+// take turns, so a client with many slow questions delays another's by one of them.
 #pragma once
 
 #include <atomic>
@@ -35,7 +35,7 @@ class Questions {
   // Its questions do not run, but for one that has begun.
   void Drop(ConnectionId connection);
 
-  // ---- one slice, in this order. Only Work is called on the worker.
+  // ---- one slice, in this order. Only Work is called on the executor.
   void BeginSlice();
   void Work(const std::function<bool()>& is_over);
   void EndSlice(const std::function<void(const Asker& to, SessionAnswer answer)>& tell);

@@ -151,9 +151,15 @@ class SessionServer final : private NodeEvents {
   // Requests that are owed an answer.
   [[nodiscard]] std::size_t pending() const { return requests_.size(); }
 
- private:
-  friend class detail::Worker;
+  // ---- internal, for an ApplyScheduler
+  [[nodiscard]] const RequestTable& requests() const { return requests_; }
+  // Answers the keep-alives of a Renew that is not applied yet, and will find these alive [T1].
+  void ConfirmRenewal(ProposalId id, CommandIndex index, const std::vector<SessionId>& alive) {
+    keeper_.OnForeseen(id, index, alive);
+    AnswerKeepAlives();
+  }
 
+ private:
   std::optional<ProposalId> Admit(Instant now, const Asker& asker, std::optional<CallKey> call);
   bool Attach(const CallKey& call, const Asker& asker);
   void ProposeDuties();

@@ -15,9 +15,13 @@ constexpr std::size_t kEventSearchBytesPerTurn = 16 * 1024 * 1024;
 
 }  // namespace
 
-Subscriptions::Subscriptions(SessionServer& calls, const RequestTableOptions& bounds, Tell tell,
-                             HasRoom has_room)
-    : calls_(calls), tell_(std::move(tell)), has_room_(std::move(has_room)), watchers_(bounds) {}
+Subscriptions::Subscriptions(SessionServer& calls, const ApplyScheduler& apply,
+                             const RequestTableOptions& bounds, Tell tell, HasRoom has_room)
+    : calls_(calls),
+      apply_(apply),
+      tell_(std::move(tell)),
+      has_room_(std::move(has_room)),
+      watchers_(bounds) {}
 
 // Each page begins as a linearizable read, so a subscriber does not stay with a server that is cut
 // off.
@@ -36,7 +40,7 @@ void Subscriptions::Answer(const Asker& asker, ReadEmitted read) {
   // [E1] A node that fails while its machine is lent has events beyond applied(). A page with those
   // would end before them, and the subscriber would get them again.
   if (calls_.node().failed()) return tell_(asker, NotLeader{});
-  const KeptEvents& events = calls_.sessions().events();
+  const KeptEvents& events = apply_.TryAccess().value().sessions.events();
   if (searched_bytes_ >= kEventSearchBytesPerTurn || !has_room_(asker.connection))
     return tell_(asker, RetryReason::kOverloaded);
   searched_bytes_ += events.CostBehind(read.after);
@@ -58,8 +62,9 @@ void Subscriptions::Answer(const Asker& asker, ReadEmitted read) {
 
 void Subscriptions::EndTurn(Instant now) {
   now_ = now;
-  if (calls_.node().IsMachineLent()) return;
-  for (auto& due : watchers_.TakeDue(now, calls_.sessions().events()))
+  const auto access = apply_.TryAccess();
+  if (!access) return;
+  for (auto& due : watchers_.TakeDue(now, access->sessions.events()))
     Answer(due.asker, std::move(due.read));
   searched_bytes_ = 0;
 }

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <functional>
 
-#include "paxos/session/server.h"
+#include "paxos/session/apply_scheduler.h"
 #include "paxos/session/watchers.h"
 
 namespace paxos::detail {
@@ -17,23 +17,24 @@ class Subscriptions {
   // Whether a connection can take a page.
   using HasRoom = std::function<bool(ConnectionId connection)>;
 
-  // `calls` must outlive it.
-  Subscriptions(SessionServer& calls, const RequestTableOptions& bounds, Tell tell,
-                HasRoom has_room);
+  // `calls` and `apply` must outlive it.
+  Subscriptions(SessionServer& calls, const ApplyScheduler& apply,
+                const RequestTableOptions& bounds, Tell tell, HasRoom has_room);
 
   void OnRequest(Instant now, const Asker& asker, ReadEmitted read);
   void OnDisconnect(ConnectionId connection) { watchers_.OnDisconnect(connection); }
 
-  // After the SessionServer's Drain.
+  // After the scheduler's Drain.
   void EndTurn(Instant now);
   [[nodiscard]] Instant next_wakeup() const {
-    return calls_.node().IsMachineLent() ? kNever : watchers_.next_wakeup();
+    return apply_.TryAccess() ? watchers_.next_wakeup() : kNever;
   }
 
  private:
   void Answer(const Asker& asker, ReadEmitted read);
 
   SessionServer& calls_;
+  const ApplyScheduler& apply_;
   const Tell tell_;
   const HasRoom has_room_;
   Watchers<ReadEmitted> watchers_;

@@ -12,17 +12,31 @@ MachineServer::MachineServer(const Seams& seams, const SessionServerOptions& opt
       drawing_(drawing),
       machine_(std::move(machine)),
       server_(options, *machine_, seams.storage, seams.transport, *this, &seams.observer),
+      apply_(server_, *machine_, options.machine_stall_max,
+             std::bind_front(&MachineServer::Tell, this)),
       subscriptions_(
-          server_, options.requests,
+          server_, apply_, options.requests,
           [this](const Asker& to, SessionAnswer answer) { Tell(to, std::move(answer)); },
-          [](ConnectionId /*connection*/) { return true; }),
-      stall_max_(options.machine_stall_max) {}
+          [](ConnectionId /*connection*/) { return true; }) {
+  gate_.LookUpBy(apply_);
+  apply_.RunOn([this](const std::function<void()>& slice, const std::function<void()>& then) {
+    slice_ = [slice, then] {
+      slice();
+      then();
+    };
+    if (pace_ != nullptr) loan_end_ = now_ + pace_->BeginLoan();
+  });
+}
+
+Status MachineServer::Start(Instant now) {
+  Status started = server_.Start(now);
+  apply_.Start([this](Instant /*begun*/) { return pace_ != nullptr && pace_->IsLoanUsedUp(); });
+  return started;
+}
 
 bool MachineServer::LendMachine(detail::SlowMachine& pace) {
   pace_ = &pace;
   pace.OnLending();
-  worker_.emplace(server_, stall_max_, std::bind_front(&MachineServer::Tell, this));
-  gate_.LookUpBy(*worker_);
   return true;
 }
 
@@ -30,7 +44,7 @@ void MachineServer::OnClosed(SocketId socket) {
   server_.OnDisconnect(ConnectionId{socket.value()});
   gate_.OnDisconnect(ConnectionId{socket.value()});
   subscriptions_.OnDisconnect(ConnectionId{socket.value()});
-  if (worker_) worker_->OnDisconnect(ConnectionId{socket.value()});
+  apply_.OnDisconnect(ConnectionId{socket.value()});
 }
 
 void MachineServer::OnBytes(Instant now, SocketId from, std::string_view bytes) {
@@ -66,13 +80,10 @@ void MachineServer::On(Instant now, const Asker& asker, const Question& question
   if (std::optional<ReadEmitted> read = detail::EventsAskedBy(question))
     return subscriptions_.OnRequest(now, asker, *std::move(read));
   server_.Read(now, asker, [this, question](const Asker& to) {
-    const auto work = [this, question] {
-      return QuestionAnswered{machine_->Answer(question.payload)};
-    };
-    if (worker_) return worker_->Ask(to, question.payload.size(), work);
-    QuestionAnswered answer = work();
-    if (server_.HasDatabaseFailed()) return Tell(to, NotLeader{});  // [K3]
-    Tell(to, std::move(answer));
+    apply_.Ask(to, question.payload.size(),
+               [question](ServiceMachine& machine, const Levels& /*levels*/) {
+                 return QuestionAnswered{machine.Answer(question.payload)};
+               });
   });
 }
 
@@ -85,30 +96,27 @@ void MachineServer::OnAnswer(const Asker& asker, ServerAnswer answer) {
 }
 
 Instant MachineServer::next_wakeup() const {
-  return std::min({server_.next_wakeup(), subscriptions_.next_wakeup(), loan_end_,
-                   worker_ ? worker_->next_wakeup() : kNever});
+  return std::min(
+      {server_.next_wakeup(), subscriptions_.next_wakeup(), loan_end_, apply_.next_wakeup()});
 }
 
-void MachineServer::DrainWithWorker(Instant now) {
-  do {
-    if (node().IsMachineLent() && pace_->IsLoanDue()) {
-      worker_->Work([this] { return pace_->IsLoanUsedUp(); });
-      worker_->TakeBack();
-      loan_end_ = kNever;
-    }
-    loan_end_ = std::max<Instant>(loan_end_, now + microseconds{50});  // its clock may be fast
-    server_.Drain(now);
-    subscriptions_.EndTurn(now);
-    worker_->Watch(now);
-    if (worker_->Lend(now)) loan_end_ = now + pace_->BeginLoan();
-  } while (node().IsMachineLent() && pace_->IsLoanDue());
+bool MachineServer::RunSliceIfDue() {
+  if (!slice_ || (pace_ != nullptr && !pace_->IsLoanDue())) return false;
+  std::exchange(slice_, {})();
+  loan_end_ = kNever;
+  return true;
 }
 
 void MachineServer::Drain(Instant now) {
   now_ = now;
-  worker_ ? DrainWithWorker(now) : server_.Drain(now);
-  gate_.TellOfNewInstance();
-  subscriptions_.EndTurn(now);
+  RunSliceIfDue();
+  loan_end_ = std::max<Instant>(loan_end_, now + microseconds{50});  // its clock may be fast
+  do {
+    apply_.Drain(now);
+    gate_.TellOfNewInstance();
+    subscriptions_.EndTurn(now);
+    apply_.EndTurn();
+  } while (RunSliceIfDue());
   for (auto& [connection, bytes] : std::exchange(responses_, {})) {
     const SocketId to{connection.value()};
     drawing_.OnResponseSent(self_, to, bytes);

@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/session/apply_scheduler.h"
 #include "paxos/session/gate.h"
 #include "paxos/session/server.h"
 #include "paxos/session/subscriptions.h"
-#include "paxos/session/worker.h"
 #include "sim/machine/drawing.h"
 #include "sim/program.h"
 
@@ -26,7 +26,7 @@ class MachineServer final : public Program, private SessionServerEvents {
 
   [[nodiscard]] Node& node() override { return server_.node(); }
   [[nodiscard]] const Node& node() const override { return server_.node(); }
-  Status Start(Instant now) override { return server_.Start(now); }
+  Status Start(Instant now) override;
   void OnTime(Instant now) override { server_.OnTime(now); }
   void Drain(Instant now) override;
   [[nodiscard]] Instant next_wakeup() const override;
@@ -42,7 +42,7 @@ class MachineServer final : public Program, private SessionServerEvents {
   void OnClosed(SocketId socket) override;
 
  private:
-  void DrainWithWorker(Instant now);
+  bool RunSliceIfDue();
   void OnAnswer(const Asker& asker, ServerAnswer answer) override;
   void Serve(const Asker& asker, const SessionRequestBody& request);
   void Tell(const Asker& to, SessionAnswer answer);
@@ -58,12 +58,12 @@ class MachineServer final : public Program, private SessionServerEvents {
   MachineDrawing& drawing_;
   std::unique_ptr<ServiceMachine> machine_;
   SessionServer server_;
+  paxos::detail::ApplyScheduler apply_;
   paxos::detail::SessionGate gate_{server_, *this};
   Instant now_{};
   paxos::detail::Subscriptions subscriptions_;
   const SessionTable& table_ = server_.sessions();  // judges may look while it is lent
-  Duration stall_max_;
-  std::optional<paxos::detail::Worker> worker_;
+  std::function<void()> slice_;  // that has begun, and does its work when it is due
   detail::SlowMachine* pace_ = nullptr;
   Instant loan_end_ = kNever;
   bool shows_state_ = true;

@@ -14,12 +14,13 @@
 #include <vector>
 
 #include "paxos/codec/archive.h"
-#include "paxos/session/state_machine.h"
+#include "paxos/session/service_machine.h"
 
 namespace paxos {
 
-class Parking final : public SessionStateMachine {
+class Parking final : public ServiceMachine {
  public:
+  [[nodiscard]] std::string Answer(std::string_view /*question*/) const override { return {}; }
   CallOutcome Apply(const CallContext& context, std::string_view payload) override {
     ++applied_;
     if (payload == "park") {

@@ -18,19 +18,17 @@ namespace paxos::service::detail {
 class DatabaseWatch {
  public:
   // All must outlive it. `pause` comes before each pass.
-  DatabaseWatch(Instant now, DiskState& database, Node& node, Storage& worker, Duration pause,
-                Log log)
-      : database_(database),
-        node_(node),
+  DatabaseWatch(Instant now, Node& node, Storage& worker, Duration pause, Log log)
+      : node_(node),
         worker_(worker),
         pause_(pause),
         log_(std::move(log)),
         next_step_(now + pause) {}
 
-  // Only while the machine is not lent. Returns when it wants the next turn.
-  Instant OnTurn(Instant now) {
-    if (now >= next_step_) GoOn(now);
-    if (now >= next_checkpoint_) AskForCheckpoint(now);
+  // Returns when it wants the next turn.
+  Instant OnTurn(Instant now, DiskState& database) {
+    if (now >= next_step_) GoOn(now, database);
+    if (now >= next_checkpoint_) AskForCheckpoint(now, database);
     return std::min(next_step_, next_checkpoint_);
   }
 
@@ -42,8 +40,8 @@ class DatabaseWatch {
     std::atomic<bool> is_busy = false;
   };
 
-  void GoOn(Instant now) {
-    if (next_checkpoint_ == kNever && database_.WantsCheckpoint()) {
+  void GoOn(Instant now, DiskState& database) {
+    if (next_checkpoint_ == kNever && database.WantsCheckpoint()) {
       log_(Severity::kWarning,
            "the database is damaged where nothing reads it, and checkpoints replace that part. "
            "Check the disk");
@@ -52,7 +50,7 @@ class DatabaseWatch {
     }
     if (pass_ == nullptr) {
       pass_ = std::make_shared<Pass>();
-      pass_->step = database_.BeginDatabaseCheck();
+      pass_->step = database.BeginDatabaseCheck();
     }
     const bool is_idle = !pass_->is_busy.exchange(true);
     if (is_idle && !pass_->step) {
@@ -67,16 +65,15 @@ class DatabaseWatch {
   }
 
   // A reader can keep the damaged part in use for long, and each checkpoint takes room meanwhile.
-  void AskForCheckpoint(Instant now) {
+  void AskForCheckpoint(Instant now, DiskState& database) {
     next_checkpoint_ = kNever;
-    if (!database_.WantsCheckpoint())
+    if (!database.WantsCheckpoint())
       return log_(Severity::kInfo, "the damaged part of the database is replaced");
     node_.AskForCheckpoint();
     next_checkpoint_ = now + between_checkpoints_;
     between_checkpoints_ = std::min<Duration>(2 * between_checkpoints_, std::chrono::minutes{10});
   }
 
-  DiskState& database_;
   Node& node_;
   Storage& worker_;
   const Duration pause_;

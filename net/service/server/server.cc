@@ -101,6 +101,21 @@ std::string TooLarge(const char* what) {
          " MiB, and cannot be sent: let clients ask for it in parts";
 }
 
+Result<std::string> AnswerAt(ServiceMachine& machine, const Levels& levels,
+                             const std::string& question) {
+  Result<std::string> answer = std::string();
+  DiskState* const database = machine.disk_state();
+  if (database != nullptr) database->BeginQuestion();
+  try {
+    answer = machine.AnswerAtLevels(levels, question);
+  } catch (const MachineThrew& threw) {
+    answer = Status(threw.code, threw.what());
+  }
+  const Status read = database != nullptr ? database->EndQuestion() : Status::Ok();
+  if (read.ok()) return answer;
+  return read.WithMessage("the state machine's Answer has failed: " + read.message());
+}
+
 }  // namespace
 
 std::uint32_t detail::LevelOf(const ServiceOptions& options, const ServiceMachine& machine) {
@@ -169,9 +184,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   std::unique_ptr<Server> server(
       new Server(runtime, shell, *std::move(disk), sessions, machine, std::move(on_end)));
   if (Status s = server->shell_.Start(server->sessions_, server->loop_); !s.ok()) return s;
-  server->worker_.emplace(server->sessions_, sessions.machine_stall_max,
-                          std::bind_front(&Server::TellIfRoom, server.get()));
-  server->gate_.LookUpBy(*server->worker_);
+  server->apply_.Start(net::Slices{});
   if (Status s = server->TakePart(runtime, setup, options.tls); !s.ok()) return s;
   const net::Address clients = *ListenAddress(options.client_listen, setup.self.client_address);
   if (Status s = server->ports_.Open(runtime, clients, setup.cluster, setup.self.node, *tls,
@@ -184,8 +197,8 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   WarnIfLeftBehind(options, setup.self, server->node().replica().KnownMembers());
   if (const Duration pause = options.storage.check_interval;
       machine.disk_state() != nullptr && pause > Duration{})
-    server->database_watch_.emplace(net::Now(), *machine.disk_state(), server->sessions_.node(),
-                                    *server->disk_, pause, options.log);
+    server->database_watch_.emplace(net::Now(), server->sessions_.node(), *server->disk_, pause,
+                                    options.log);
   server->FollowOwnAddress();
   server->on_lead_ = options.on_lead;
   server->on_members_ = options.on_members;
@@ -202,14 +215,15 @@ Server::Server(net::Runtime& runtime, const ShellOptions& shell,
     : runtime_(runtime),
       cluster_(shell.transport.cluster),
       on_end_(std::move(on_end)),
-      machine_(machine),
       disk_(std::move(disk)),
       shell_(runtime, shell, *disk_),
       sessions_(sessions, machine, *disk_, shell_.transport(), *this, &shell_.events()),
+      apply_(sessions_, machine, sessions.machine_stall_max,
+             std::bind_front(&Server::TellIfRoom, this)),
       loop_(runtime, *this),
       ports_(*this, shell.log, &backups_),
       subscriptions_(
-          sessions_, sessions.requests,
+          sessions_, apply_, sessions.requests,
           [this](const Asker& to, SessionAnswer answer) {
             gate_.TellOfNewInstance();
             if (!ports_.Send(to, Encode(SessionResponse{to.request, std::move(answer)})))
@@ -217,6 +231,7 @@ Server::Server(net::Runtime& runtime, const ShellOptions& shell,
           },
           [this](ConnectionId connection) { return ports_.HasRoom(connection); }) {
   sessions_.node().SliceBy(net::Slices{});  // for the reads that the loop answers itself
+  gate_.LookUpBy(apply_);
   gate_.OwnNoncesBy(net::detail::OwnedNonce);
   if (!machine.HasEqualSnapshots()) backups_.RefuseComparisons();
 }
@@ -233,7 +248,7 @@ Status Server::TakePart(net::Runtime& runtime, const Setup& setup, const std::st
   });
   if (!begun) return begun.error();
   first_start_ = *std::move(begun);
-  first_start_->ExpectFirstState(detail::FirstStateOf(machine_));
+  first_start_->ExpectFirstState(detail::FirstStateOf(apply_.TryAccess().value().machine));
   shell_.WaitFor([this] { return first_start_ ? first_start_->WhyItWaits() : ""; });
   return Status::Ok();
 }
@@ -254,83 +269,40 @@ void Server::HandOver(NodeId to) {
 Instant Server::EndTurn(Instant now) {
   called_at_.reset();
   if (sessions_.next_wakeup() <= now) sessions_.OnTime(now);
-  sessions_.Drain(now);
-  if (!aside_ && worker_->Lend(now)) {
-    levels_when_lent_ = levels();
-    WorkForASlice();
-    worker_->TakeBack();
-    sessions_.Drain(now);
-  }
-  const Instant tending = node().IsMachineLent() ? kNever : TendMachine(now);
+  apply_.Drain(now);
+  const auto access = apply_.TryAccess();
+  const Instant tending = access ? TendMachine(now, access->machine) : kNever;
   gate_.TellOfNewInstance();
   subscriptions_.EndTurn(now);
   ports_.SendBackups(now);
-  worker_->Watch(now);
-  if (aside_ && !node().IsMachineLent()) LendMachine(now);
+  apply_.EndTurn();
   if (node().failed()) return kNever;
   return std::min(
-      {sessions_.next_wakeup(), subscriptions_.next_wakeup(), worker_->next_wakeup(), tending});
+      {sessions_.next_wakeup(), subscriptions_.next_wakeup(), apply_.next_wakeup(), tending});
 }
 
 // All that touches the machine, or that a program may expect on the machine's thread.
-Instant Server::TendMachine(Instant now) {
-  TickAtNewLevel(now);
+Instant Server::TendMachine(Instant now, ServiceMachine& machine) {
   TellOfMembers();
   TellOfLead();
   if (history_ != nullptr) history_->SaveIfDue(now);
-  return database_watch_ ? database_watch_->OnTurn(now) : kNever;
+  return database_watch_ ? database_watch_->OnTurn(now, *machine.disk_state()) : kNever;
 }
 
 // The machine keeps the loop's thread, and it is the loop that moves if a slice takes long. So a
 // quick machine costs no switch between threads.
 void Server::UseStandbyThread() {
-  aside_ = std::bind_front(&net::Runtime::RunErrandThen, &runtime_);
+  apply_.RunOn(std::bind_front(&net::Runtime::RunErrandThen, &runtime_));
 }
 
 void Server::UseWorker(storage::Worker& worker) {
-  aside_ = [this, &worker](std::function<void()> work, std::function<void()> then) {
+  apply_.RunOn([this, &worker](std::function<void()> work, std::function<void()> then) {
     worker.Do([this, work = std::move(work), then = std::move(then)] {
       const LoopThread mark;
       work();
       runtime_.Post(then);
     });
-  };
-}
-
-void Server::LendMachine(Instant now) {
-  if (!worker_->Lend(now)) return;
-  levels_when_lent_ = levels();
-  needs_users_when_lent_ = machine_.NeedsUsers(levels());
-  const auto work = [this] {
-    try {
-      WorkForASlice();
-    } catch (...) {
-      thrown_ = std::current_exception();
-    }
-  };
-  aside_(work, [this] {
-    if (thrown_) std::rethrow_exception(thrown_);
-    worker_->TakeBack();
   });
-}
-
-void Server::WorkForASlice() {
-  worker_->Work([slice = net::Slices{}]() mutable { return slice(Instant{}); });
-}
-
-Levels Server::LevelsOfState(Levels of_log) const {
-  if (const DiskState* database = machine_.disk_state())
-    of_log.machine = std::min(of_log.machine, database->MigratedLevel());
-  return of_log;
-}
-
-// A database changes its tables before the first command of a level, and questions need them.
-void Server::TickAtNewLevel(Instant now) {
-  if (LevelsOfState(levels()) == levels()) return;
-  if (!sessions_.IsLeading() || now < next_level_tick_) return;
-  next_level_tick_ = now + node().replica().options().election_timeout_max;
-  sessions_.Submit(now, Asker{}, Tick{}, Urgency::kDuty);
-  sessions_.Drain(now);
 }
 
 void Server::TellOfMembers() {
@@ -374,7 +346,7 @@ Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, boo
       admitted_.Erase(asker.connection);
       return gate_.OnTies(asker.connection, question.payload);
     }
-    if (!worker_->Admit(asker.connection, question.payload.size()))
+    if (!apply_.Admit(asker.connection, question.payload.size()))
       return OnAnswer(asker, RetryReason::kOverloaded);
     const Result<AnyInquiry> inquiry = Decode<AnyInquiry>(question.payload);
     if (!inquiry) return OnAnswer(asker, Refused{kUnknownQuestion});
@@ -415,7 +387,7 @@ void Server::ActIfAdmitted(const Asker& asker, const SessionRequestBody& body,
   }
   const auto* call = std::get_if<SessionCall>(&body);
   if (sessions_.IsLeading() &&
-      !worker_->Admit(asker.connection, call != nullptr ? call->payload.size() : 0))
+      !apply_.Admit(asker.connection, call != nullptr ? call->payload.size() : 0))
     return OnAnswer(asker, RetryReason::kOverloaded);
   gate_.Examine(net::Now(), asker, use, [this, body](const Asker& to, Finding finding) {
     if (finding != Finding::kOwn)
@@ -437,10 +409,9 @@ void Server::Act(const Asker& asker, const SessionRequestBody& body) {
 // The calls of a turn share one reading of the clocks. Entries get their time when the turn ends.
 void Server::Submit(const Asker& asker, const SessionCall& call) {
   if (!called_at_) called_at_ = net::Now();
-  const bool is_lent = node().IsMachineLent();
-  if (is_lent && levels() != levels_when_lent_) return OnAnswer(asker, RetryReason::kOverloaded);
-  const bool needs_user = is_lent ? needs_users_when_lent_ : machine_.NeedsUsers(levels());
-  const std::string user(needs_user ? ports_.UserOf(asker.connection) : "");
+  const std::optional<bool> needs_user = apply_.NeedsUsers();
+  if (!needs_user) return OnAnswer(asker, RetryReason::kOverloaded);
+  const std::string user(*needs_user ? ports_.UserOf(asker.connection) : "");
   if (user.empty()) return sessions_.Submit(*called_at_, asker, call);
   sessions_.SubmitAs(*called_at_, asker, user, call);
 }
@@ -455,7 +426,7 @@ void Server::OnClientGone(ConnectionId connection) {
   gate_.OnDisconnect(connection);
   admitted_.Erase(connection);
   subscriptions_.OnDisconnect(connection);
-  worker_->OnDisconnect(connection);
+  apply_.OnDisconnect(connection);
 }
 
 std::string Server::EncodedMembers() const {
@@ -472,7 +443,7 @@ std::string Server::MembersNews() const {
 
 void Server::OnAnswer(const Asker& asker, ServerAnswer answer) {
   if (std::holds_alternative<RetryReason>(answer) && asker.request != RequestId{})
-    worker_->OnPushedBack(asker.connection);
+    apply_.OnPushedBack(asker.connection);
   if (ports_.Send(asker, EncodeResponse(asker.request, answer))) return;
   const Refused refused{kCallTookEffect + TooLarge("its reply")};
   ports_.Send(asker, EncodeResponse(asker.request, refused));
@@ -485,7 +456,7 @@ void Server::On(const Asker& asker, const Question& question) {
 }
 
 void Server::On(const Asker& asker, const LocalInquiry& inquiry) {
-  if (!worker_->Admit(asker.connection, inquiry.question.size()))
+  if (!apply_.Admit(asker.connection, inquiry.question.size()))
     return OnAnswer(asker, RetryReason::kOverloaded);
   const auto look = [this, asked = inquiry.question](const Asker& to, std::optional<Duration> age) {
     AskMachine(to, asked, LocalAnswer{{}, age});
@@ -499,27 +470,14 @@ void Server::AskMachine(const Asker& asker, std::string question,
   if (node().replica().learner().loss() == Learner::Loss::kState)  // [H1] it has none to show
     return OnAnswer(asker, NotLeader{});
   const std::size_t bytes = question.size();
-  auto work = [this, question = std::move(question), local = std::move(local)]() -> SessionAnswer {
-    Result<std::string> answer = AnswerAt(LevelsOfState(levels_when_lent_), question);
+  auto work = [question = std::move(question), local = std::move(local)](
+                  ServiceMachine& machine, const Levels& levels) -> SessionAnswer {
+    Result<std::string> answer = AnswerAt(machine, levels, question);
     if (!answer) return Refused{answer.error().message()};
     if (!local) return QuestionAnswered{*std::move(answer)};
     return QuestionAnswered{Encode(LocalAnswer{*std::move(answer), local->age})};
   };
-  worker_->Ask(asker, bytes, std::move(work));
-}
-
-Result<std::string> Server::AnswerAt(const Levels& levels, const std::string& question) {
-  Result<std::string> answer = std::string();
-  DiskState* const database = machine_.disk_state();
-  if (database != nullptr) database->BeginQuestion();
-  try {
-    answer = machine_.AnswerAtLevels(levels, question);
-  } catch (const MachineThrew& threw) {
-    answer = Status(threw.code, threw.what());
-  }
-  const Status read = database != nullptr ? database->EndQuestion() : Status::Ok();
-  if (read.ok()) return answer;
-  return read.WithMessage("the state machine's Answer has failed: " + read.message());
+  apply_.Ask(asker, bytes, std::move(work));
 }
 
 void Server::TellIfRoom(const Asker& asker, SessionAnswer answer) {
@@ -540,7 +498,7 @@ void Server::On(const Asker& asker, const detail::VerdictInquiry& /*inquiry*/) {
 }
 
 void Server::On(const Asker& asker, const OutlineInquiry& /*inquiry*/) {
-  worker_->Ask(asker, 0, [this] {
+  apply_.Ask(asker, 0, [this](ServiceMachine& /*machine*/, const Levels& /*levels*/) {
     return QuestionAnswered{Encode(history_ != nullptr ? history_->outline() : detail::Outline{})};
   });
 }

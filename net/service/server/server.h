@@ -15,10 +15,10 @@
 #include "net/service/server/setup.h"
 #include "net/service/shell.h"
 #include "net/tls/tls.h"
+#include "paxos/session/apply_scheduler.h"
 #include "paxos/session/gate.h"
 #include "paxos/session/service_machine.h"
 #include "paxos/session/subscriptions.h"
-#include "paxos/session/worker.h"
 
 namespace paxos::service {
 
@@ -72,14 +72,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   Status TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls);
   [[nodiscard]] PersistSeq DurableAtFounding() const;
   Instant EndTurn(Instant now);
-  Instant TendMachine(Instant now);
-  void LendMachine(Instant now);
-  void WorkForASlice();
-  [[nodiscard]] const Levels& levels() const {
-    return node().replica().learner().position().levels;
-  }
-  [[nodiscard]] Levels LevelsOfState(Levels of_log) const;
-  void TickAtNewLevel(Instant now);
+  Instant TendMachine(Instant now, ServiceMachine& machine);
   void TellOfLead();
   void TellOfMembers();
   void FollowOwnAddress();
@@ -106,8 +99,6 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   void On(const Asker& asker, const OutlineInquiry& inquiry);
   void On(const Asker& asker, const detail::VerdictInquiry& inquiry);
   void AskMachine(const Asker& asker, std::string question, std::optional<LocalAnswer> local);
-  // On the worker.
-  [[nodiscard]] Result<std::string> AnswerAt(const Levels& levels, const std::string& question);
   void TellIfRoom(const Asker& asker, SessionAnswer answer);
   void Tell(const Asker& asker, const ChangeAnswer& answer);
   void Tell(const Asker& asker, std::string payload);
@@ -116,10 +107,10 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   const ClusterId cluster_;
   const OnEnd on_end_;
   std::function<std::string()> machine_complaint_;
-  ServiceMachine& machine_;
   const std::unique_ptr<storage::LevelDbStorage> disk_;
   Shell shell_;
   SessionServer sessions_;
+  paxos::detail::ApplyScheduler apply_;
   Loop loop_;
   paxos::detail::SessionGate gate_{sessions_, *this};
   // By the connection of an ordinary user: the last session to which the gate has admitted it.
@@ -134,13 +125,6 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   std::optional<Instant> called_at_;         // of the first call of this turn
   std::unique_ptr<FirstStart> first_start_;  // until that has its verdict
   std::uint64_t members_version_ = 0;        // that the clients were told
-  Instant next_level_tick_{};
-  std::optional<paxos::detail::Worker> worker_;  // after the replay
-  // Runs `work` outside the turns, and `then` on the loop afterwards. Null: slices run in turns.
-  std::function<void(std::function<void()> work, std::function<void()> then)> aside_;
-  std::exception_ptr thrown_;  // by the machine, while it was lent
-  Levels levels_when_lent_{};
-  bool needs_users_when_lent_ = false;
   detail::History* history_ = nullptr;
   std::optional<detail::DatabaseWatch> database_watch_;
 };

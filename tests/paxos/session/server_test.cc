@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "paxos/codec/archive.h"
+#include "paxos/session/apply_scheduler.h"
 #include "paxos/session/gate.h"
-#include "paxos/session/worker.h"
 #include "tests/paxos/parking.h"
 
 namespace paxos::session_server_test {
@@ -635,13 +635,17 @@ TEST_F(SessionGateTest, AnyUserMayGoOnInASessionWithoutAnOwner) {
 
 TEST_F(SessionGateTest, T1_DoesNotWaitForAMachineThatIsLentOrLags) {
   const SessionId applied = Open(kAnn);
-  detail::Worker worker(*server, 10s, {});
-  gate->LookUpBy(worker);
+  detail::ApplyScheduler apply(*server, *machine, 10s, {});
+  apply.Start({});
+  apply.RunOn([](const auto& /*slice*/, const auto& /*then*/) {});
+  gate->LookUpBy(apply);
   Ask(kAnn, Tick{});
   Send(kAnn, Tick{});
   Ask(kAnn, OpenSession{{7, 2}, 10s});
   const SessionId chosen(applied.value() + 3);
-  ASSERT_TRUE(worker.Lend(now));
+  apply.Drain(now);
+  apply.EndTurn();
+  ASSERT_FALSE(apply.TryAccess());
   for (const detail::Tie& tie : detail::Ties{{applied, Nonce{7, 1}}, {chosen, Nonce{7, 2}}}) {
     Tie(tie);
     EXPECT_TRUE(gate->Admits(kBob, {tie.session}));

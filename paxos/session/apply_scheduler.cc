@@ -1,0 +1,214 @@
+#include "paxos/session/apply_scheduler.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace paxos::detail {
+namespace {
+
+// Well below SessionClientOptions::answer_timeout, after which a client leaves a silent server.
+constexpr Duration kBetweenNotices = milliseconds{200};
+
+}  // namespace
+
+void ApplyScheduler::Start(std::function<bool(Instant)> is_over) {
+  is_over_ = std::move(is_over);
+  parts_.emplace(node_.HandMachineTo(*this));
+}
+
+void ApplyScheduler::Drain(Instant now) {
+  now_ = now;
+  if (!is_busy_ && !last_slice_) last_slice_ = now_ - slice_.since;
+  calls_.Drain(now_);
+  if (!is_busy_) TickAtNewLevel();
+  if (executor_ || !BeginSlice()) return;
+  RunSlice();
+  EndSlice();
+  calls_.Drain(now_);
+}
+
+void ApplyScheduler::EndTurn() {
+  Watch();
+  if (executor_ && BeginSlice()) executor_([this] { RunSlice(); }, [this] { EndSlice(); });
+}
+
+Instant ApplyScheduler::next_wakeup() const {
+  if (is_busy_ && !node_.failed()) return next_notice_;
+  return MayBeginSlice() && !questions_.empty() ? now_ : kNever;
+}
+
+std::optional<bool> ApplyScheduler::NeedsUsers() const {
+  if (!is_busy_) return machine_.NeedsUsers(levels());
+  return levels() == slice_.levels ? std::optional(slice_.needs_users) : std::nullopt;
+}
+
+Levels ApplyScheduler::LevelsOfState(Levels of_log) const {
+  if (const DiskState* database = machine_.disk_state())
+    of_log.machine = std::min(of_log.machine, database->MigratedLevel());
+  return of_log;
+}
+
+// A database changes its tables before the first command of a level, and questions need them.
+void ApplyScheduler::TickAtNewLevel() {
+  if (!calls_.IsLeading() || now_ < next_level_tick_ || LevelsOfState(levels()) == levels()) return;
+  next_level_tick_ = now_ + node_.replica().options().election_timeout_max;
+  calls_.Submit(now_, Asker{}, Tick{}, Urgency::kDuty);
+  calls_.Drain(now_);
+}
+
+std::optional<Nonce> ApplyScheduler::NonceOf(SessionId session) const {
+  const auto known = is_busy_ ? living_.nonce(session) : calls_.sessions().nonce(session);
+  const CommandIndex index(session.value());
+  if (known || index <= calls_.applied()) return known;
+  const Command* const command = parts_->backlog.FindCommand(index);
+  if (command == nullptr) return std::nullopt;
+  const Result<SessionCommand> decoded = Decode<SessionCommand>(*command);
+  const auto* open = decoded ? std::get_if<OpenSession>(&*decoded) : nullptr;
+  return open != nullptr ? std::optional(open->nonce) : std::nullopt;
+}
+
+// ---- a slice --------------------------------------------------------------------------------
+
+// [H1] Until a restore is done, the machine may have no state at all.
+bool ApplyScheduler::MayBeginSlice() const {
+  const Applier& applier = parts_->applier;
+  return !is_busy_ && !node_.failed() && !parts_->backlog.IsRestoring() && !applier.HasFailed() &&
+         !applier.has_reports_left();
+}
+
+bool ApplyScheduler::HasBacklog() const {
+  return parts_->backlog.NextDelivery() != nullptr ||
+         parts_->backlog.DueStep(node_.durable()) != nullptr;
+}
+
+// Questions and the backlog alternate, and each may go on for as long as the other's last slice
+// took.
+void ApplyScheduler::ChooseWork() {
+  const bool stays = slice_.answers_questions ? !HasBacklog() : questions_.empty();
+  const bool has_more = slice_.answers_questions ? !questions_.empty() : HasBacklog();
+  if (stays || (has_more && now_ < switch_at_)) return;
+  slice_.answers_questions = !slice_.answers_questions;
+  switch_at_ = now_ + *last_slice_;
+}
+
+bool ApplyScheduler::BeginSlice() {
+  if (!MayBeginSlice() || (!HasBacklog() && questions_.empty())) return false;
+  PAXOS_CHECK("C2", taken_ == slice_.applied.size() && !slice_.saved, taken_);
+  slice_.applied.clear();
+  taken_ = 0;
+  ChooseWork();
+  last_slice_.reset();
+  if (slice_.answers_questions)
+    questions_.BeginSlice();
+  else if (const StateStep* step = parts_->backlog.DueStep(node_.durable()))
+    slice_.step = *step;
+  else
+    parts_->backlog.CopyNextDeliveries(slice_.slots);
+  living_.Follow(calls_.sessions());
+  foreseen_ = node_.applied();
+  slice_.since = now_;
+  slice_.levels = levels();
+  slice_.needs_users = machine_.NeedsUsers(levels());
+  is_busy_ = true;
+  // No turn runs during a short slice, but a renewal may wait for thousands of them.
+  if (calls_.IsLeading() && now_ >= next_foresight_ && node_.backlog().wait >= kBetweenNotices) {
+    next_foresight_ = now_ + kBetweenNotices;
+    ConfirmRenewals();
+  }
+  return true;
+}
+
+// The only function that may run beside the loop.
+void ApplyScheduler::RunSlice() noexcept {
+  const auto is_over = [this] { return is_over_(slice_.since); };
+  try {
+    if (slice_.answers_questions) return questions_.Work(is_over);
+    if (!slice_.step) return parts_->applier.ApplyAhead(slice_.slots, is_over, slice_.applied);
+    slice_.saved = parts_->snapshots.Save(parts_->applier, *slice_.step);
+  } catch (...) {
+    slice_.thrown = std::current_exception();
+  }
+}
+
+void ApplyScheduler::EndSlice() {
+  if (slice_.thrown) std::rethrow_exception(slice_.thrown);
+  is_busy_ = false;
+  slice_.slots.clear();
+  slice_.step.reset();
+  questions_.ForgetExpected();
+  if (!slice_.answers_questions) return;
+  if (!calls_.HasDatabaseFailed()) return questions_.EndSlice(tell_);
+  questions_.EndSlice([this](const Asker& to, const SessionAnswer& /*unsure*/) {
+    tell_(to, NotLeader{});
+  });  // [K3]
+}
+
+// ---- meanwhile ------------------------------------------------------------------------------
+
+void ApplyScheduler::Watch() {
+  if (node_.failed()) return;
+  if (is_busy_ && calls_.IsLeading()) ConfirmRenewals();
+  if (now_ < next_notice_) return;
+  next_notice_ = now_ + kBetweenNotices;
+  TellWhoWaits();
+  if (is_busy_ && now_ - slice_.since >= stall_max_ && calls_.IsLeading()) HandOver();
+}
+
+// It is refused while the other machines lag too, as they do if a command is what takes long. A
+// question's client would follow the lead, and stall one server after the other.
+void ApplyScheduler::HandOver() {
+  if (node_.HandOver(now_).state == ChangeState::kRefused || !slice_.answers_questions) return;
+  if (const std::optional<Asker> asker = questions_.GiveUpRunning())
+    tell_(*asker, Refused{"the question has held up the leader for longer than machine_stall_max; "
+                          "raise that option, or ask a follower"});
+}
+
+void ApplyScheduler::ConfirmRenewals() {
+  while (const Delivery* delivery = parts_->backlog.Find(foreseen_.next())) {
+    foreseen_ = delivery->slot;
+    CommandIndex next = delivery->first_index;
+    for (const Command& command : CommandsOf(*delivery)) {
+      const CommandIndex index = std::exchange(next, next.next());
+      if (index <= calls_.applied()) continue;
+      const std::vector<SessionId> alive = living_.Foresee(delivery->log_time, command);
+      const auto proposal = alive.empty() ? std::nullopt : parts_->backlog.ProposalOf(index);
+      if (proposal) calls_.ConfirmRenewal(*proposal, index, alive);
+    }
+  }
+}
+
+// A follower keeps only the client whose question runs. Its other clients do better elsewhere.
+void ApplyScheduler::TellWhoWaits() {
+  const Instant long_ago = now_ - kBetweenNotices;
+  const bool is_slice_long = is_busy_ && slice_.since <= long_ago;
+  std::set<ConnectionId> waiting;
+  if (is_slice_long && slice_.answers_questions) {
+    if (const auto asker = questions_.running()) waiting.insert(*asker);
+  }
+  if (calls_.IsLeading() || !is_slice_long) {
+    for (const ConnectionId each : questions_.WaitingSince(long_ago)) waiting.insert(each);
+  }
+  if (calls_.IsLeading() && (is_slice_long || node_.backlog().wait >= kBetweenNotices)) {
+    calls_.requests().ForEach([&](const PendingRequest& each) {
+      const bool is_of_client = each.asker.request != RequestId{};  // and not of a backup
+      if (is_of_client && !each.waiting) waiting.insert(each.asker.connection);
+    });
+    waiting.merge(pushed_back_);
+  }
+  pushed_back_.clear();
+  for (const ConnectionId each : waiting) tell_({each}, Refused{WhatIsSlow(each)});
+}
+
+std::string ApplyScheduler::WhatIsSlow(ConnectionId connection) const {
+  if (!is_busy_ || now_ - slice_.since < kBetweenNotices)
+    return "its state machine has a backlog of calls or questions";
+  std::string work = "a call or a migration";
+  if (slice_.step) work = slice_.step->commits ? "a commit of its database" : "a snapshot";
+  if (slice_.answers_questions)
+    work =
+        questions_.running() == connection ? "this client's question" : "another client's question";
+  return "its state machine has been busy with " + work + " for " +
+         std::to_string((now_ - slice_.since) / milliseconds{1}) + " ms";
+}
+
+}  // namespace paxos::detail
