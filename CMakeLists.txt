@@ -24,7 +24,7 @@ if(PROJECT_IS_TOP_LEVEL)
   if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
     set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, RelWithDebInfo, Debug or None" FORCE)
   endif()
-  add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion)
+  add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
 endif()
 # A failed check names its file from here on, wherever the tree stands.
 add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)

@@ -12,8 +12,9 @@
 #include <mutex>
 #include <string_view>
 #include <system_error>
-#include <thread>
 #include <utility>
+
+#include "paxos/threads.h"
 
 namespace lockservice {
 namespace {
@@ -55,7 +56,7 @@ bool StartWithoutSignals(const std::function<void()>& run) {
   pthread_sigmask(SIG_SETMASK, &all, &before);
   bool is_started = true;
   try {
-    std::thread(run).detach();
+    paxos::detail::StartThread("q-output", run).detach();
   } catch (const std::system_error&) {
     is_started = false;
   }

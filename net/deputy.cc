@@ -3,11 +3,14 @@
 #include <utility>
 
 #include "net/clock.h"
+#include "paxos/threads.h"
 
 namespace paxos::net {
 
 Deputy::Deputy(Loop loop, Duration patience)
-    : loop_(std::move(loop)), patience_(patience), thread_([this] { Watch(); }) {}
+    : loop_(std::move(loop)),
+      patience_(patience),
+      thread_(paxos::detail::StartThread("q-standby", [this] { Watch(); })) {}
 
 Deputy::~Deputy() {
   {
@@ -15,7 +18,6 @@ Deputy::~Deputy() {
     is_ending_ = true;
   }
   changed_.notify_all();
-  thread_.join();
 }
 
 // ---- the loop's thread ----------------------------------------------------------------------

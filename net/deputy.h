@@ -57,7 +57,7 @@ class Deputy {
   bool is_ending_ = false;
   Instant stood_in_until_{};
 
-  std::thread thread_;
+  std::jthread thread_;
 };
 
 }  // namespace paxos::net

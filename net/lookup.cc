@@ -2,10 +2,10 @@
 
 #include <mutex>
 #include <system_error>
-#include <thread>
 #include <utility>
 
 #include "net/runtime.h"
+#include "paxos/threads.h"
 
 namespace paxos::net {
 
@@ -29,7 +29,9 @@ Lookup::Lookup(Runtime& runtime, const Address& address, std::function<void(cons
   shared_->runtime = &runtime;
   shared_->done = std::move(done);
   try {
-    std::thread([shared = shared_, address] { shared->Tell(shared, Resolve(address)); }).detach();
+    paxos::detail::StartThread("q-lookup", [shared = shared_, address] {
+      shared->Tell(shared, Resolve(address));
+    }).detach();
   } catch (const std::system_error& error) {
     shared_->Tell(shared_, Status(ErrorCode::kUnavailable, error.what()));
   }

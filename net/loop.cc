@@ -73,7 +73,7 @@ void Loop::Start(Runtime::AtStop tear_down, std::function<void()> when_gone) {
     });
   }
   if (io_ != nullptr) return std::shared_ptr(runtime_)->Start(std::move(end));
-  thread_ = std::thread([this, end = std::move(end)] {
+  thread_ = paxos::detail::StartThread("q-client", [this, end = std::move(end)] {
     LoopThreadMark() = true;
     must_not_join_ = std::this_thread::get_id();
     try {

@@ -6,11 +6,10 @@
 #include <functional>
 #include <future>
 #include <memory>
-#include <mutex>
-#include <thread>
 #include <utility>
 
 #include "net/runtime.h"
+#include "paxos/threads.h"
 
 namespace paxos::net::detail {
 
@@ -58,7 +57,7 @@ class Loop {
   std::shared_ptr<Runtime> runtime_;
   std::future<void> gone_;
   std::once_flag joined_;
-  std::thread thread_;
+  std::jthread thread_;
   std::atomic<std::thread::id> must_not_join_{};
 };
 

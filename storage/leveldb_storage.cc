@@ -94,7 +94,7 @@ LevelDbStorage::LevelDbStorage(Parts parts, const StorageOptions& options, Post 
                  events.OnSnapshotDamaged(snapshot, why);
                });
              }),
-      worker_(options.background_pool),
+      worker_(options.background_pool, "q-background"),
       persister_({.commit = [this](const auto& group) { return Commit(group); },
                   .tidy = [this] { return Tidy(); },
                   .fail = [this](Status why) { announcer_.Failed(std::move(why)); }},

@@ -4,8 +4,8 @@
 
 namespace paxos::storage {
 
-Worker::Worker(detail::ThreadPool* pool)
-    : own_pool_(pool == nullptr ? std::make_unique<detail::ThreadPool>(1) : nullptr),
+Worker::Worker(detail::ThreadPool* pool, const char* name)
+    : own_pool_(pool == nullptr ? std::make_unique<detail::ThreadPool>(1, name) : nullptr),
       pool_(pool == nullptr ? *own_pool_ : *pool) {}
 
 void Worker::Do(std::function<void()> work) {
@@ -53,9 +53,10 @@ void Worker::Join() {
 
 namespace detail {
 
-ThreadPool::ThreadPool(std::size_t threads) {
+ThreadPool::ThreadPool(std::size_t threads, const char* name) {
   try {
-    while (threads_.size() < threads) threads_.emplace_back([this] { Run(); });
+    while (threads_.size() < threads)
+      threads_.push_back(paxos::detail::StartThread(name, [this] { Run(); }));
   } catch (const std::system_error&) {
     End();
     throw;
@@ -68,7 +69,7 @@ void ThreadPool::End() {
     is_ending_ = true;
   }
   more_.notify_all();
-  for (std::thread& thread : threads_) thread.join();
+  threads_.clear();
 }
 
 void ThreadPool::Run() {

@@ -17,6 +17,8 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/threads.h"
+
 namespace paxos::storage {
 
 class Worker;
@@ -27,7 +29,7 @@ namespace detail {
 class ThreadPool {
  public:
   // Throws std::system_error if it cannot have so many threads.
-  explicit ThreadPool(std::size_t threads);
+  explicit ThreadPool(std::size_t threads, const char* name = "q-worker");
   // After its workers.
   ~ThreadPool() { End(); }
   ThreadPool(const ThreadPool&) = delete;
@@ -48,7 +50,7 @@ class ThreadPool {
   std::deque<Worker*> ready_;
   std::set<std::pair<Clock::time_point, Worker*>> alarms_;
   bool is_ending_ = false;
-  std::vector<std::thread> threads_;
+  std::vector<std::jthread> threads_;
 };
 
 }  // namespace detail
@@ -56,8 +58,8 @@ class ThreadPool {
 class Worker {
  public:
   Worker() : Worker(nullptr) {}
-  // `pool` must outlive it. Null: it has a thread of its own.
-  explicit Worker(detail::ThreadPool* pool);
+  // `pool` must outlive it. Null: it has a thread of its own, with this name.
+  explicit Worker(detail::ThreadPool* pool, const char* name = "q-worker");
   ~Worker() { Join(); }
 
   Worker(const Worker&) = delete;

@@ -27,6 +27,7 @@ const std::vector<Part>& Parts() {
   static const std::vector<Part> parts = {
       {"paxos/codec/format", Files({"paxos/codec/format\\..*"}),
        std::regex("\"paxos/.*|<fmt/.*|" + kStd)},
+      {"paxos/threads", Files({"paxos/threads\\.h"}), std::regex(kPosix + "|" + kStd)},
       {"paxos/typed", Files({"paxos/typed/.*"}),
        std::regex("\"paxos/.*|<boost/(serialization|archive|core)/.*|" + kStd)},
       {"paxos", Files({"paxos/.*"}), std::regex("\"paxos/.*|" + kIntrinsics + "|" + kStd)},
@@ -77,7 +78,7 @@ const std::vector<Part>& Parts() {
 // Headers of the standard library that bring threads or I/O into the core.
 const std::regex kImpureHeader(
     "<(thread|mutex|shared_mutex|condition_variable|future|semaphore|latch|barrier|stop_token|"
-    "iostream|fstream|filesystem)>");
+    "iostream|fstream|filesystem)>|\"paxos/threads\\.h\"");
 
 // They pull in half of Boost; the specific headers do not.
 const std::regex kUmbrellaHeader("<boost/(asio|beast)\\.hpp>");
@@ -95,9 +96,13 @@ struct Ban {
 const std::vector<Ban>& Bans() {
   static const std::vector<Ban> bans = {
       {Files({"paxos/.*", "sim/.*"})
-           .Except({"paxos/typed/standard_types\\.h", "sim/locks/.*", "sim/paxsim/.*"}),
+           .Except({"paxos/threads\\.h", "paxos/typed/standard_types\\.h", "sim/locks/.*",
+                    "sim/paxsim/.*"}),
        {"system_clock", "rand(", "srand(", "random_device", "sleep_for", "sleep_until",
         "unordered_", "mutex", "shared_mutex", "thread", "jthread"}},
+      // Threads begin in StartThread, which names them.
+      {Files({"net/.*", "storage/.*", "lockservice/.*"}),
+       {"std::thread(", "std::jthread(", "std::async(", "pthread_create("}},
       {Files({"paxos/.*"}), {"steady_clock", "clock_gettime", "getenv("}},
       {PureLockService().And({"sim/locks/.*"}),
        {"system_clock", "steady_clock", "rand(", "sleep_for", "unordered_", "mutex"}},
@@ -173,7 +178,7 @@ void CheckIncludes(std::string_view path, const Strings& includes, Strings& out)
     if (part != Parts().end() && !Matches(name, part->includes)) {
       out.push_back(part->name + " may not include " + name);
     }
-    if (path.starts_with("paxos/") && Matches(name, kImpureHeader)) {
+    if (path.starts_with("paxos/") && path != "paxos/threads.h" && Matches(name, kImpureHeader)) {
       out.push_back("the core is pure and may not include " + name);
     }
     if (name.find("/compat/") != std::string::npos && !MayIncludeCompat(path)) {

@@ -124,6 +124,11 @@ TEST(LayeringTest, KeepsThreadsAndFilesOutOfTheCore) {
   EXPECT_TRUE(Passes("storage/leveldb_storage.h", "#include <mutex>"));
 }
 
+TEST(LayeringTest, WantsEachThreadNamed) {
+  EXPECT_FALSE(Passes("net/lookup.cc", "std::thread(run).detach();"));
+  EXPECT_FALSE(Passes("paxos/node.h", "#include \"paxos/threads.h\""));
+}
+
 TEST(LayeringTest, RefusesBannedWordsInCode) {
   for (const char* code :
        {"std::chrono::system_clock::now();", "int x = rand();", "std::this_thread::sleep_for(x);",

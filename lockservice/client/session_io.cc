@@ -1,12 +1,12 @@
 #include "lockservice/client/session_io.h"
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 #include "lockservice/client/deadline_io.h"
 #include "lockservice/client/session_thread_io.h"
 #include "net/runtime.h"
+#include "paxos/threads.h"
 
 namespace lockservice {
 
@@ -50,7 +50,8 @@ void Session::StartOpen(SessionOptions options, const std::stop_token& cancel,
       on_end([opened] { return std::move(*opened); });
     };
     if (std::holds_alternative<paxos::SessionOpened>(result)) return finish();
-    std::thread(std::move(finish)).detach();  // the session's thread cannot wait for its own end
+    paxos::detail::StartThread("q-closer", std::move(finish))
+        .detach();  // the session's thread cannot wait for its own end
   };
   made->Start(Opening(made->options()), cancel, {.is_abandoned_at_cancel = true},
               std::move(on_answer));

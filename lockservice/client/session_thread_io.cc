@@ -11,6 +11,7 @@
 #include "lockservice/client/deadline_io.h"
 #include "lockservice/reason.h"
 #include "paxos/check.h"
+#include "paxos/threads.h"
 
 namespace lockservice {
 
@@ -215,7 +216,8 @@ void SessionThread::Close() {
     is_closed_by_callback_ = true;
     OnTurnEnd();
     StopLocks();
-    return std::thread([self = shared_from_this()] { self->Close(); }).detach();
+    return paxos::detail::StartThread("q-closer", [self = shared_from_this()] { self->Close(); })
+        .detach();
   }
   Call([this](Client& client, Instant now) { return client.Close(now, options_.patience); }, {},
        {.is_always_made = true});

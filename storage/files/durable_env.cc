@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "paxos/codec/crc32c.h"
+#include "paxos/threads.h"
 #include "storage/log/leveldb_terms.h"
 #include "storage/log/log_end.h"
 #include "storage/log/mending.h"
@@ -220,6 +221,12 @@ leveldb::Status DurableEnv::RenameFile(const std::string& from, const std::strin
 leveldb::Status DurableEnv::RemoveFile(const std::string& path) {
   if (written_.failed()) return ToLevelDb(written_.failure());
   return ToLevelDb(files_.Remove(path));
+}
+
+// LevelDB starts its own thread, which would have the name of whichever thread needed it first.
+void DurableEnv::Schedule(void (*work)(void*), void* argument) {
+  EnvWrapper::Schedule([](void* /*none*/) { paxos::detail::NameThisThread("q-leveldb"); }, nullptr);
+  EnvWrapper::Schedule(work, argument);
 }
 
 }  // namespace paxos::storage

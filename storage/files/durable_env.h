@@ -58,6 +58,7 @@ class DurableEnv final : public leveldb::EnvWrapper {
                                       leveldb::RandomAccessFile** result) override;
   leveldb::Status RenameFile(const std::string& from, const std::string& to) override;
   leveldb::Status RemoveFile(const std::string& path) override;
+  void Schedule(void (*work)(void*), void* argument) override;
 
  private:
   class ManifestFile;

@@ -6,9 +6,9 @@
 #include <memory>
 #include <optional>
 #include <system_error>
-#include <thread>
 #include <utility>
 
+#include "paxos/threads.h"
 #include "storage/files/file_system.h"
 #include "storage/worker.h"
 
@@ -49,7 +49,7 @@ std::future<Status> detail::BeginToReplaceFile(std::string path, std::string byt
     if (worker != nullptr)
       worker->Do(std::move(write));
     else
-      std::thread(std::move(write)).detach();
+      paxos::detail::StartThread("q-files", std::move(write)).detach();
   } catch (const std::system_error& error) {
     done->set_value({ErrorCode::kIo, std::string("start a thread: ") + error.what()});
   }

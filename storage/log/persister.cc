@@ -5,7 +5,7 @@
 namespace paxos::storage {
 
 Persister::Persister(Work work, std::chrono::milliseconds tidy_interval, detail::ThreadPool* pool)
-    : work_(std::move(work)), tidy_interval_(tidy_interval), worker_(pool) {}
+    : work_(std::move(work)), tidy_interval_(tidy_interval), worker_(pool, "q-log") {}
 
 Persister::~Persister() {
   worker_.Join();

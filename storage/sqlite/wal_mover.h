@@ -15,6 +15,7 @@
 #include <system_error>
 #include <utility>
 
+#include "paxos/threads.h"
 #include "storage/sqlite/own_rows.h"
 
 namespace paxos::storage::detail {
@@ -84,7 +85,10 @@ class WalMover {
   int MoveElsewhere() {
     wanted_ = pages_;
     try {
-      move_ = std::async(std::launch::async, [this] { return Move(); });
+      std::packaged_task<Moved()> move([this] { return Move(); });
+      std::future<Moved> moved = move.get_future();
+      mover_ = paxos::detail::StartThread("q-wal", std::move(move));
+      move_ = std::move(moved);
       return SQLITE_OK;
     } catch (const std::system_error&) {
       return MoveHere();
@@ -129,6 +133,7 @@ class WalMover {
   int moved_ = 0;
   int held_ = 0;  // when a reader, such as a snapshot, last stopped a move
   std::future<Moved> move_;
+  std::jthread mover_;
 };
 
 }  // namespace paxos::storage::detail

@@ -12,6 +12,7 @@
 #include "lockservice/lockctl/inspect/lock_report.h"
 #include "lockservice/lockctl/signals.h"
 #include "lockservice/program.h"
+#include "paxos/threads.h"
 
 namespace lockservice {
 namespace {
@@ -23,7 +24,7 @@ struct Interruption {
 
 // A call that no server answers cannot be cancelled, and with -w it outlasts --patience.
 void ExitAfterPatience(std::chrono::milliseconds patience, int signal) {
-  std::thread([patience, signal] {
+  paxos::detail::StartThread("q-deadline", [patience, signal] {
     std::this_thread::sleep_for(BoundedWait(patience));
     Say("interrupted, and no leader has answered within --patience: a write may still take "
         "effect, and the session ends with its --ttl");
@@ -40,7 +41,7 @@ std::shared_ptr<Interruption> ListenForInterruption(std::chrono::milliseconds pa
     if (!IsIgnored(signal)) sigaddset(&signals, signal);
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   auto interruption = std::make_shared<Interruption>();
-  std::thread([signals, interruption, patience] {
+  paxos::detail::StartThread("q-signals", [signals, interruption, patience] {
     for (int signal = 0; sigwait(&signals, &signal) == 0;) {
       if (interruption->signal.exchange(signal) != 0) _exit(128 + signal);
       ExitAfterPatience(patience, signal);

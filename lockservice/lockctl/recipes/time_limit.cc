@@ -10,6 +10,7 @@
 #include "lockservice/client/deadline_io.h"
 #include "lockservice/lockctl/text.h"
 #include "lockservice/program.h"
+#include "paxos/threads.h"
 
 namespace lockservice {
 namespace {
@@ -17,15 +18,16 @@ namespace {
 constexpr std::chrono::milliseconds kFlushPatience{500};
 
 std::jthread ExitAfter(std::chrono::milliseconds time, int exit_code, std::string words) {
-  return std::jthread([=, words = std::move(words)](const std::stop_token& stop) {
-    std::mutex mutex;
-    std::unique_lock lock(mutex);
-    std::condition_variable_any().wait_for(lock, stop, BoundedWait(time), [] { return false; });
-    if (stop.stop_requested()) return;
-    if (!words.empty()) Say(words);
-    ErrorLines().Flush(kFlushPatience);
-    _exit(exit_code);
-  });
+  return paxos::detail::StartThread(
+      "q-deadline", [=, words = std::move(words)](const std::stop_token& stop) {
+        std::mutex mutex;
+        std::unique_lock lock(mutex);
+        std::condition_variable_any().wait_for(lock, stop, BoundedWait(time), [] { return false; });
+        if (stop.stop_requested()) return;
+        if (!words.empty()) Say(words);
+        ErrorLines().Flush(kFlushPatience);
+        _exit(exit_code);
+      });
 }
 
 }  // namespace

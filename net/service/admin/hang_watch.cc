@@ -12,7 +12,7 @@ constexpr int kLooksBetweenWarnings = 100;
 }  // namespace
 
 HangWatch::HangWatch(std::string worker, Log log, storage::detail::ThreadPool* pool)
-    : worker_(std::move(worker)), log_(std::move(log)), watcher_(pool) {
+    : worker_(std::move(worker)), log_(std::move(log)), watcher_(pool, "q-watch") {
   LookLater();
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/service/server/running_server.h"
+#include "paxos/threads.h"
 
 namespace paxos::service::detail {
 
@@ -31,7 +32,7 @@ void HostedGroup::RunEnd(std::function<void()> end) {
   };
   machine_.Do([this, run] {
     try {
-      closer_ = std::jthread(run);
+      closer_ = paxos::detail::StartThread("q-closer", run);
     } catch (const std::system_error&) {
       run();
     }

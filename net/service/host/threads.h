@@ -28,17 +28,17 @@ struct HostThreads {
   // Throws std::system_error if the process cannot have them.
   explicit HostThreads(const HostOptions& options)
       : loops(options.loop_threads),
-        machines(options.machine_threads),
-        disks(options.disk_threads),
-        background(options.background_threads) {}
+        machines(options.machine_threads, "q-machine"),
+        disks(options.disk_threads, "q-log"),
+        background(options.background_threads, "q-background") {}
 
   LoopThreads loops;
   storage::detail::ThreadPool machines;
   storage::detail::ThreadPool disks;
   storage::detail::ThreadPool background;
   // For `witnessed` and `history`. Among the logs, those of 100 busy groups would take most syncs.
-  storage::detail::ThreadPool small_files{1};
-  storage::detail::ThreadPool watchers{1};
+  storage::detail::ThreadPool small_files{1, "q-files"};
+  storage::detail::ThreadPool watchers{1, "q-watch"};
 };
 
 }  // namespace paxos::service::detail
