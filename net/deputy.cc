@@ -24,7 +24,12 @@ Deputy::~Deputy() {
 
 void Deputy::StandInDuring(const std::function<void()>& errand) {
   Leave();
-  errand();
+  try {
+    errand();
+  } catch (...) {
+    ComeBack();
+    throw;
+  }
   ComeBack();
 }
 

@@ -30,7 +30,8 @@ bool& LoopThreadMark() {
 
 Loop::Loop(boost::asio::io_context* io)
     : io_(io),
-      runtime_(io == nullptr ? std::make_shared<Runtime>() : std::make_shared<Runtime>(*io)) {
+      shared_(io == nullptr ? std::make_shared<Runtime>() : std::make_shared<Runtime>(*io)),
+      runtime_(*shared_) {
   if (io_ == nullptr) return;
   const std::lock_guard lock(AllHosts().mutex);
   ++AllHosts().contexts[io_];
@@ -60,34 +61,43 @@ void Loop::Start(Runtime::AtStop tear_down, std::function<void()> when_gone) {
     must_not_join_ = std::this_thread::get_id();
     tear_down(thrown);
     {
-      const std::lock_guard lock(mutex_);
-      runtime_.reset();
+      std::shared_ptr<Runtime> last;  // outlives the lock, since what it drops may post
+      const paxos::detail::MutexLock lock(mutex_);
+      last.swap(shared_);
     }
     if (when_gone) when_gone();
     must_not_join_ = std::thread::id{};
     gone->set_value();
   };
-  if (elsewhere_) {
-    return std::shared_ptr(runtime_)->Start([this, end](const std::exception_ptr& thrown) {
+  if (elsewhere_ && io_ != nullptr) {
+    return ShareRuntime()->Start([this, end](const std::exception_ptr& thrown) {
+      at_stop_();
       elsewhere_([end, thrown] { end(thrown); });
     });
   }
-  if (io_ != nullptr) return std::shared_ptr(runtime_)->Start(std::move(end));
-  thread_ = paxos::detail::StartThread("q-client", [this, end = std::move(end)] {
+  if (io_ != nullptr) return ShareRuntime()->Start(std::move(end));
+  auto run = [this, end = std::move(end)] {
     LoopThreadMark() = true;
     must_not_join_ = std::this_thread::get_id();
     try {
-      runtime_->Run();
+      runtime_.RunThen(at_stop_);
     } catch (...) {
       return end(std::current_exception());
     }
     end(nullptr);
-  });
+  };
+  if (elsewhere_) return elsewhere_(std::move(run));
+  thread_ = paxos::detail::StartThread("q-client", std::move(run));
+}
+
+std::shared_ptr<Runtime> Loop::ShareRuntime() {
+  const paxos::detail::MutexLock lock(mutex_);
+  return shared_;
 }
 
 void Loop::Post(std::function<void()> function) {
-  const std::lock_guard lock(mutex_);
-  if (runtime_ != nullptr) runtime_->Post(std::move(function));
+  const paxos::detail::MutexLock lock(mutex_);
+  if (shared_ != nullptr) shared_->Post(std::move(function));
 }
 
 void Loop::Join() {
@@ -96,9 +106,7 @@ void Loop::Join() {
   std::call_once(joined_, [this] {
     if (thread_.joinable()) return thread_.join();
     if (!gone_.valid()) return;
-    std::unique_lock lock(mutex_);
-    const std::shared_ptr<Runtime> hosted = elsewhere_ ? nullptr : runtime_;
-    lock.unlock();
+    const std::shared_ptr<Runtime> hosted = elsewhere_ ? nullptr : ShareRuntime();
     const bool was_marked = std::exchange(LoopThreadMark(), true);
     if (hosted != nullptr) hosted->Finish();
     LoopThreadMark() = was_marked;

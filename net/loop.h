@@ -27,15 +27,19 @@ class Loop {
   Loop& operator=(const Loop&) = delete;
 
   // Before Start, and on the loop.
-  Runtime& runtime() { return *runtime_; }
+  Runtime& runtime() { return runtime_; }
   // When the runtime has stopped, `tear_down` destroys what was built on it. The runtime goes next,
   // with its sockets and signals, and then `when_gone` is called. If either throws, the process
   // ends.
   void Start(Runtime::AtStop tear_down, std::function<void()> when_gone = {});
 
-  // Before Start, for an io_context that runs until Join has returned. `elsewhere` gets the end of
-  // the loop to run on a thread that may block, and Join waits as for a thread of its own.
-  void EndThrough(Elsewhere elsewhere) { elsewhere_ = std::move(elsewhere); }
+  // Before Start. `elsewhere` runs what may block: the whole loop in place of a thread of its own,
+  // or only its end on an io_context, which must run until Join has returned. `at_stop` is called
+  // after the last turn, without waiting for `elsewhere` or for an errand.
+  void RunThrough(Elsewhere elsewhere, std::function<void()> at_stop) {
+    elsewhere_ = std::move(elsewhere);
+    at_stop_ = std::move(at_stop);
+  }
 
   // ---- from any thread
   // Does nothing once the runtime is gone.
@@ -50,11 +54,14 @@ class Loop {
 
  private:
   void ForgetContext();
+  std::shared_ptr<Runtime> ShareRuntime();
 
   boost::asio::io_context* io_;  // until Join
   Elsewhere elsewhere_;
-  std::mutex mutex_;  // for the end of `runtime_`
-  std::shared_ptr<Runtime> runtime_;
+  std::function<void()> at_stop_;
+  paxos::detail::Mutex mutex_;
+  std::shared_ptr<Runtime> shared_ PAXOS_GUARDED_BY(mutex_);  // null once the runtime is gone
+  Runtime& runtime_;
   std::future<void> gone_;
   std::once_flag joined_;
   std::jthread thread_;

@@ -24,6 +24,7 @@
 #include "net/deputy.h"
 #include "net/descriptors.h"
 #include "net/inbox.h"
+#include "net/loop.h"
 #include "net/signals.h"
 #include "net/slices.h"
 #include "net/turn_watch.h"
@@ -137,6 +138,7 @@ struct Runtime::State {
 
   void WatchBootTimer();
   void StartDeputy();
+  void RunOnStandby(void (State::*step)());
   void RunErrands();
   void TellOfStop();
   void WaitAndRunTurn();
@@ -187,6 +189,8 @@ struct Runtime::State {
   };
   std::deque<Errand> errands;
   std::function<void()> at_stop;
+  std::exception_ptr thrown_on_standby;
+  bool is_marked = false;  // the loop's own thread has the LoopThreadMark
   std::optional<Deputy> deputy;
 };
 
@@ -195,12 +199,21 @@ struct Runtime::State {
 void Runtime::State::StartDeputy() {
   if (deputy) return;
   const auto run_turn = [this] {
-    if (!stopped) WaitAndRunTurn();
-    if (!stopped) return true;
-    TellOfStop();
+    if (!stopped) RunOnStandby(&State::WaitAndRunTurn);
+    if (!stopped && !thrown_on_standby) return true;
+    RunOnStandby(&State::TellOfStop);
     return false;
   };
   deputy.emplace(Deputy::Loop{run_turn, [this] { inbox->Post([] {}); }}, options.errand_patience);
+}
+
+void Runtime::State::RunOnStandby(void (State::*step)()) {
+  detail::LoopThreadMark() = is_marked;
+  try {
+    (this->*step)();
+  } catch (...) {
+    if (!thrown_on_standby) thrown_on_standby = std::current_exception();
+  }
 }
 
 void Runtime::State::RunErrands() {
@@ -208,10 +221,14 @@ void Runtime::State::RunErrands() {
     StartDeputy();
     const Errand errand = std::move(errands.front());
     errands.pop_front();
+    is_marked = detail::LoopThreadMark();
     deputy->StandInDuring(errand.work);
-    if (!errand.then) continue;
-    is_turn_due = true;
-    errand.then();
+    const std::exception_ptr thrown = std::exchange(thrown_on_standby, {});
+    if (errand.then) {
+      is_turn_due = true;
+      errand.then();
+    }
+    if (thrown) std::rethrow_exception(thrown);
   }
 }
 

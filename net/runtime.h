@@ -120,7 +120,8 @@ class Runtime {
   // errand may touch only what another thread may. If it takes longer than `errand_patience`, a
   // second thread runs the turns until it is over (deputy.h). So a program that calls this must not
   // care which thread calls it back. Errands that wait when the loop stops are kept for its next
-  // run. Not for a hosted runtime.
+  // run. What a turn throws on the second thread ends the turns, and comes out of Run after the
+  // errand. Not for a hosted runtime.
   void RunErrand(std::function<void()> errand);
   // As RunErrand. Once the loop's own thread has the turns again, it calls `then` and runs a turn.
   void RunErrandThen(std::function<void()> errand, std::function<void()> then);

@@ -6,7 +6,8 @@
 //
 //   Open  ReadNote  ( WriteNote  Apply Apply ...  WriteNote  Commit  [FreezeCommitted] )*
 //
-// All functions are called on the node's thread, and none may throw.
+// One thread calls the functions, from Open to the destructor (but see MayChangeThreads). None
+// may throw.
 #pragma once
 
 #include <cstdint>
@@ -87,6 +88,10 @@ class DiskState {
   // unless failure() has it too.
   virtual void BeginQuestion() {}
   virtual Status EndQuestion() { return Status::Ok(); }
+
+  // Whether calls may come from different threads, one at a time. LMDB's transactions forbid that.
+  // If not, a Host gives the group two threads of its own. Works before Open, on any thread.
+  [[nodiscard]] virtual bool MayChangeThreads() const { return false; }
 
   // Differs between programs whose new databases would differ; 0: unknown. Works before Open.
   [[nodiscard]] virtual std::uint32_t FirstStateDigest() const { return 0; }

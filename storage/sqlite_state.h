@@ -163,6 +163,7 @@ class SqliteState : public DiskState {
 
   [[nodiscard]] bool WantsCheckpoint() const override { return database_->HasBadWal(); }
 
+  [[nodiscard]] bool MayChangeThreads() const override { return true; }
   [[nodiscard]] std::uint32_t FirstStateDigest() const override { return setup_.Digest(); }
 
  private:

@@ -98,7 +98,8 @@ struct ServiceOptions {
   // ---- These are called on the service's loop, like a Callback, perhaps before Start returns.
   // This server has begun to lead, and its state has all that earlier leaders did. `fence` is above
   // that of every earlier leader of the cluster. It may have been deposed without knowing it, so
-  // let whatever it writes to refuse lower fences. None: it has ceased to lead, or ends.
+  // let whatever it writes to refuse lower fences. None: it has ceased to lead, or ends. That waits
+  // for a busy state machine, and `on_lead_lost` does not.
   std::function<void(std::optional<std::uint64_t> fence)> on_lead{};
   // The members, once at the start, and after each change that this server learns of.
   std::function<void(const MembersStatus& members)> on_members{};
@@ -113,6 +114,11 @@ struct ServiceOptions {
 
   // Internal: set by a Host.
   std::shared_ptr<detail::HostedGroup> hosted{};
+
+  // This server has ceased to lead, or ends. It is called before each `on_lead` without a fence,
+  // and does not wait for a busy state machine. So it may run on another thread, beside the
+  // machine: touch only what is safe there, such as an atomic flag or a std::stop_source.
+  std::function<void()> on_lead_lost{};
 };
 
 // For Service::Init. Each founder is given the same `cluster` and `servers`.

@@ -94,8 +94,9 @@ Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options, c
                                                 std::unique_ptr<ServiceMachine> machine) {
   if (machine == nullptr) return Status(ErrorCode::kInvalidArgument, "the state machine is null");
   std::unique_ptr<Service> service(new Service);
-  service->server_ = std::make_unique<detail::RunningServer>(std::move(machine), options);
-  if (Status opened = service->server_->Open(options, setup); !opened.ok()) return opened;
+  service->server_ = std::make_unique<detail::RunningServer>(*machine, options);
+  if (Status opened = service->server_->Open(std::move(machine), options, setup); !opened.ok())
+    return opened;
   std::string servers = setup.self.client_address;
   for (const std::string& more : {options.client_listen, setup.ClientAddressesOfOthers()})
     if (!more.empty()) servers += "," + more;

@@ -11,41 +11,96 @@ namespace {
 
 constexpr Duration kBetweenStatuses = std::chrono::milliseconds{100};
 
+bool NeedsOwnThread(ServiceMachine& machine, const ServiceOptions& options) {
+  if (!options.hosted) return options.io == nullptr;
+  return machine.disk_state() != nullptr && !machine.disk_state()->MayChangeThreads();
+}
+
 }  // namespace
 
-RunningServer::RunningServer(std::unique_ptr<ServiceMachine> machine, const ServiceOptions& options)
+using paxos::detail::MutexLock;
+
+template <class Callback>
+Callback RunningServer::Guarded(Callback callback) {
+  if (!callback) return callback;
+  return [this, callback = std::move(callback)](const auto&... arguments) {
+    try {
+      callback(arguments...);
+    } catch (...) {
+      const Status why = StatusOfException();
+      loop_.Post([this, why] { End(why); });
+      const MutexLock lock(mutex_);
+      if (callback_failure_.ok()) callback_failure_ = why;
+    }
+  };
+}
+
+RunningServer::RunningServer(ServiceMachine& machine, const ServiceOptions& options)
     : hosted_(options.hosted),
-      log_(options.log),
-      history_(options.directory, options.log, hosted_ ? &hosted_->file_writer() : nullptr),
-      machine_(std::move(machine), options.log, hosted_ ? &hosted_->watchers() : nullptr),
-      loop_(options.io) {
-  if (hosted_) loop_.EndThrough(std::bind_front(&HostedGroup::RunEnd, hosted_.get()));
+      own_thread_(NeedsOwnThread(machine, options)
+                      ? std::make_unique<storage::Worker>(nullptr, "q-server")
+                      : nullptr),
+      loop_(own_thread_ ? nullptr : options.io),
+      log_(Guarded(options.log)),
+      history_(options.directory, log_, hosted_ ? &hosted_->file_writer() : nullptr) {
+  const auto at_stop = [this] { OnStopped(); };
+  if (own_thread_)
+    loop_.RunThrough(std::bind_front(&storage::Worker::Do, own_thread_.get()), at_stop);
+  else if (hosted_)
+    loop_.RunThrough(std::bind_front(&HostedGroup::RunEnd, hosted_.get()), at_stop);
 }
 
 RunningServer::~RunningServer() {
   Stop();
   loop_.Join();
   if (hosted_) hosted_->OnGone();
+  RunOnOwnThread([this, may_wait = !IsLoopThread()] {
+    if (may_wait) net::detail::LoopThreadMark() = false;  // for the machine's destructor
+    server_.reset();                                      // if the loop has never run
+    machine_.reset();
+  });
 }
 
-Status RunningServer::Open(const ServiceOptions& options, const Setup& setup) {
-  const LoopThread mark;  // for the replay
-  if (Status same = machine_.Follow(history_); !same.ok()) return same;
-  try {
-    auto server = Server::Start(loop_.runtime(), options, setup, machine_,
-                                [this](const Status& why) { End(why); });
-    if (!server) return server.error();
-    server_ = *std::move(server);
-  } catch (...) {
-    return StatusOfException();
-  }
+void RunningServer::RunOnOwnThread(const std::function<void()>& work) {
+  if (!own_thread_) return work();
+  const auto task = std::make_shared<std::packaged_task<void()>>(work);
+  std::future<void> done = task->get_future();
+  own_thread_->Do([task] { (*task)(); });
+  done.get();
+}
+
+Status RunningServer::Open(std::unique_ptr<ServiceMachine> machine, ServiceOptions options,
+                           const Setup& setup) {
+  options.log = log_;
+  options.on_lead = Guarded(options.on_lead);
+  options.on_lead_lost = Guarded(options.on_lead_lost);
+  Status opened;
+  RunOnOwnThread([&] {
+    const LoopThread mark;  // for the replay
+    try {
+      machine_.emplace(std::move(machine), log_, hosted_ ? &hosted_->watchers() : nullptr);
+      opened = OpenHere(options, setup);
+    } catch (...) {
+      opened = StatusOfException();
+    }
+  });
+  const MutexLock lock(mutex_);
+  return opened.ok() ? callback_failure_ : opened;
+}
+
+Status RunningServer::OpenHere(const ServiceOptions& options, const Setup& setup) {
+  if (Status same = machine_->Follow(history_); !same.ok()) return same;
+  auto server = Server::Start(loop_.runtime(), options, setup, *machine_,
+                              [this](const Status& why) { End(why); });
+  if (!server) return server.error();
+  server_ = *std::move(server);
   const CommandIndex applied = server_->node().replica().learner().position().last_index;
   if (Status whole = history_.CheckNothingIsMissing(applied); !whole.ok()) return whole;
   history_.EndReplay();
   server_->Keep(history_);
-  server_->WatchMachineBy([this] { return machine_.Complaint(); });
-  ChooseThreadOfMachine(options);
-  machine_.OnStarted();
+  server_->WatchMachineBy([this] { return machine_->Complaint(); });
+  ChooseExecutor(options);
+  machine_->OnStarted();
   server_->shell().LogSlowTurns();
   if (options.stops_at_signals)
     loop_.runtime().OnSignals({SIGINT, SIGTERM}, [this](int /*signal*/) { MakeWay(); });
@@ -53,10 +108,10 @@ Status RunningServer::Open(const ServiceOptions& options, const Setup& setup) {
   return Status::Ok();
 }
 
-void RunningServer::ChooseThreadOfMachine(const ServiceOptions& options) {
-  if (!options.has_standby_thread || (options.io != nullptr && !hosted_)) return;
-  machine_.OnStandbyThread();
-  if (hosted_) return server_->UseWorker(hosted_->machine_worker());
+void RunningServer::ChooseExecutor(const ServiceOptions& options) {
+  if (!options.has_standby_thread || (!own_thread_ && !hosted_)) return;
+  machine_->OnStandbyThread();
+  if (!own_thread_) return server_->UseWorker(hosted_->machine_worker());
   loop_.runtime().PrepareForErrands({});
   server_->UseStandbyThread();
 }
@@ -78,20 +133,20 @@ void RunningServer::HandOver(NodeId to) {
 }
 
 std::optional<Status> RunningServer::WaitFor(Duration time) {
-  std::unique_lock lock(mutex_);
-  has_ended_.wait_for(lock, time, [this] { return outcome_.has_value(); });
+  MutexLock lock(mutex_);
+  has_ended_.wait_for(lock, time, [this]() PAXOS_REQUIRES(mutex_) { return outcome_.has_value(); });
   return outcome_;
 }
 
 NodeStatus RunningServer::status() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   NodeStatus status = status_;
-  paxos::detail::AddWait(status, machine_.Complaint());
+  paxos::detail::AddWait(status, machine_->Complaint());
   return status;
 }
 
 ServerMetrics RunningServer::metrics() const {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   ServerMetrics metrics = metrics_;
   lock.unlock();
   const NodeStatus current = status();
@@ -99,6 +154,14 @@ ServerMetrics RunningServer::metrics() const {
   metrics.facts.is_leader = current.role == NodeRole::kLeader;
   metrics.facts.has_leader = current.leader.has_value();
   return metrics;
+}
+
+// The end waits for the running slice, but the program must not take itself for the leader so long.
+void RunningServer::OnStopped() {
+  server_->OnStopped();
+  const MutexLock lock(mutex_);
+  if (status_.role == NodeRole::kLeader) status_.role = NodeRole::kFollower;
+  status_.leader.reset();
 }
 
 void RunningServer::TearDown(const std::exception_ptr& thrown) {
@@ -113,7 +176,8 @@ void RunningServer::TearDown(const std::exception_ptr& thrown) {
 }
 
 void RunningServer::Conclude(const Server::OnEnd& on_end) {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
+  if (why_.ok()) why_ = callback_failure_;
   status_.leader.reset();
   const bool is_removed = why_.code() == ErrorCode::kNotFound;
   paxos::detail::SetVerdict(
@@ -121,9 +185,9 @@ void RunningServer::Conclude(const Server::OnEnd& on_end) {
   status_.role = NodeRole::kFailed;
   status_.failure = why_.ok() ? status_.verdict.reason : why_.message();
   lock.unlock();
-  on_end(why_);
+  Guarded(on_end)(why_);
   lock.lock();
-  outcome_ = why_;
+  outcome_ = why_.ok() ? callback_failure_ : why_;
   has_ended_.notify_all();
 }
 
@@ -132,7 +196,7 @@ void RunningServer::Publish() {
   ServerMetrics metrics = server_->shell().Measure();
   const Instant soon = net::Now() + kBetweenStatuses;  // the groups of a host wake together
   publisher_->Set(soon - soon.time_since_epoch() % kBetweenStatuses, [this] { Publish(); });
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   status_ = std::move(status);
   metrics_ = std::move(metrics);
 }

@@ -1,27 +1,29 @@
-// A Server, its state machine and the loop that it runs on, as other threads see them.
+// A Server, its state machine and the loop that it runs on, as other threads see them. It chooses
+// the machine's thread and executor (docs/internals/architecture.md#threads), and turns whatever
+// the machine or a callback throws into the server's end.
 #pragma once
 
 #include <condition_variable>
 #include <memory>
-#include <mutex>
 #include <optional>
 
 #include "net/loop.h"
 #include "net/service/server/server.h"
 #include "net/service/server/watched_machine.h"
+#include "paxos/threads.h"
 
 namespace paxos::service::detail {
 
 class RunningServer {
  public:
   // `options.log` is not null.
-  RunningServer(std::unique_ptr<ServiceMachine> machine, const ServiceOptions& options);
+  RunningServer(ServiceMachine& machine, const ServiceOptions& options);
   ~RunningServer();
   RunningServer(const RunningServer&) = delete;
   RunningServer& operator=(const RunningServer&) = delete;
 
-  // Replays the log on the calling thread, and opens the ports.
-  Status Open(const ServiceOptions& options, const Setup& setup);
+  // Takes that machine, replays the log, and opens the ports.
+  Status Open(std::unique_ptr<ServiceMachine> machine, ServiceOptions options, const Setup& setup);
   // After Open, and before Start.
   [[nodiscard]] std::shared_ptr<NearPort> near_port() const { return server_->near_port(); }
   void Start(const Server::OnEnd& on_end);
@@ -36,28 +38,40 @@ class RunningServer {
   [[nodiscard]] ServerMetrics metrics() const;
 
  private:
-  void ChooseThreadOfMachine(const ServiceOptions& options);
+  // Waits for it. Without a thread of its own, the caller runs it.
+  void RunOnOwnThread(const std::function<void()>& work);
+  // For a callback that other threads or destructors call, which could not pass an exception on.
+  template <class Callback>
+  Callback Guarded(Callback callback);
+  Status OpenHere(const ServiceOptions& options, const Setup& setup);
+  void ChooseExecutor(const ServiceOptions& options);
+  void OnStopped();
   void TearDown(const std::exception_ptr& thrown);
   void Conclude(const Server::OnEnd& on_end);
   void Publish();
   void MakeWay();
   void End(const Status& why);
 
+  mutable paxos::detail::Mutex mutex_;
+  std::condition_variable has_ended_;
+  NodeStatus status_ PAXOS_GUARDED_BY(mutex_);
+  ServerMetrics metrics_ PAXOS_GUARDED_BY(mutex_);
+  Status callback_failure_ PAXOS_GUARDED_BY(mutex_);
+  std::optional<Status> outcome_ PAXOS_GUARDED_BY(mutex_);
+
   const std::shared_ptr<HostedGroup> hosted_;  // may be null
-  const Log log_;
-  History history_;
-  WatchedMachine machine_;
+  // Opens the machine, runs the loop, and destroys the machine. Null: the loop is on an io_context.
+  const std::unique_ptr<storage::Worker> own_thread_;
   net::detail::Loop loop_;
+  const Log log_;
+
+  // ---- the loop's. Other threads only ask the machine for its complaint.
+  History history_;
+  std::optional<WatchedMachine> machine_;
   std::optional<net::Timer> publisher_{std::in_place, loop_.runtime()};
   std::unique_ptr<Server> server_;
   bool is_making_way_ = false;
   Status why_;
-
-  mutable std::mutex mutex_;  // for all below
-  std::condition_variable has_ended_;
-  NodeStatus status_;
-  ServerMetrics metrics_;
-  std::optional<Status> outcome_;
 };
 
 }  // namespace paxos::service::detail

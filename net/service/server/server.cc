@@ -182,7 +182,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
     options.log(Severity::kInfo, "the database is new or has no checkpoint: the log will fill it");
 
   std::unique_ptr<Server> server(
-      new Server(runtime, shell, *std::move(disk), sessions, machine, std::move(on_end)));
+      new Server(runtime, options, shell, *std::move(disk), sessions, machine, std::move(on_end)));
   if (Status s = server->shell_.Start(server->sessions_, server->loop_); !s.ok()) return s;
   server->apply_.Start(net::Slices{});
   if (Status s = server->TakePart(runtime, setup, options.tls); !s.ok()) return s;
@@ -200,16 +200,12 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
     server->database_watch_.emplace(net::Now(), server->sessions_.node(), *server->disk_, pause,
                                     options.log);
   server->FollowOwnAddress();
-  server->on_lead_ = options.on_lead;
-  server->on_members_ = options.on_members;
   return server;
 }
 
-Server::~Server() {
-  if (told_leading_) on_lead_(std::nullopt);
-}
+Server::~Server() { lead_.WithdrawFence(); }
 
-Server::Server(net::Runtime& runtime, const ShellOptions& shell,
+Server::Server(net::Runtime& runtime, const ServiceOptions& options, const ShellOptions& shell,
                std::unique_ptr<storage::LevelDbStorage> disk, const SessionServerOptions& sessions,
                ServiceMachine& machine, OnEnd on_end)
     : runtime_(runtime),
@@ -229,7 +225,9 @@ Server::Server(net::Runtime& runtime, const ShellOptions& shell,
             if (!ports_.Send(to, Encode(SessionResponse{to.request, std::move(answer)})))
               OnAnswer(to, Refused{TooLarge("an event")});
           },
-          [this](ConnectionId connection) { return ports_.HasRoom(connection); }) {
+          [this](ConnectionId connection) { return ports_.HasRoom(connection); }),
+      lead_(sessions_, options),
+      on_members_(options.on_members) {
   sessions_.node().SliceBy(net::Slices{});  // for the reads that the loop answers itself
   gate_.LookUpBy(apply_);
   gate_.OwnNoncesBy(net::detail::OwnedNonce);
@@ -269,7 +267,9 @@ void Server::HandOver(NodeId to) {
 Instant Server::EndTurn(Instant now) {
   called_at_.reset();
   if (sessions_.next_wakeup() <= now) sessions_.OnTime(now);
+  lead_.ReportIfLost();  // before a slice that runs in the turn
   apply_.Drain(now);
+  lead_.ReportIfLost();
   const auto access = apply_.TryAccess();
   const Instant tending = access ? TendMachine(now, access->machine) : kNever;
   gate_.TellOfNewInstance();
@@ -284,7 +284,7 @@ Instant Server::EndTurn(Instant now) {
 // All that touches the machine, or that a program may expect on the machine's thread.
 Instant Server::TendMachine(Instant now, ServiceMachine& machine) {
   TellOfMembers();
-  TellOfLead();
+  lead_.ReportFence();
   if (history_ != nullptr) history_->SaveIfDue(now);
   return database_watch_ ? database_watch_->OnTurn(now, *machine.disk_state()) : kNever;
 }
@@ -321,21 +321,6 @@ void Server::FollowOwnAddress() {
   const Configuration members = node().replica().KnownMembers();
   const MemberInfo* const self = members.Find(node().replica().options().self);
   ports_.near()->SetAddress(self != nullptr ? self->client_address : "");
-}
-
-// The fence is the chosen prefix, which has an entry of this leader. Each later leader finds all of
-// that chosen, and adds an entry of its own. Rounds would not do, since two leaders may share one.
-void Server::TellOfLead() {
-  if (!on_lead_) return;
-  const std::optional<Ballot> leading =
-      sessions_.IsLeading() ? node().replica().proposer().ballot() : std::nullopt;
-  if (told_leading_ && told_leading_ != leading) {
-    told_leading_.reset();
-    on_lead_(std::nullopt);
-  }
-  if (told_leading_ || !sessions_.IsEstablished()) return;
-  told_leading_ = leading;
-  on_lead_(node().replica().learner().prefix().value());
 }
 
 // ---- what clients ask ----------------------------------------------------------------------

@@ -12,6 +12,7 @@
 #include "net/service/server/database_watch.h"
 #include "net/service/server/first_start.h"
 #include "net/service/server/history.h"
+#include "net/service/server/lead_reporter.h"
 #include "net/service/server/setup.h"
 #include "net/service/shell.h"
 #include "net/tls/tls.h"
@@ -45,6 +46,8 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   void MakeWay(const std::function<void()>& then) { shell_.MakeWay(then); }
   // One attempt, whose outcome nobody is told.
   void HandOver(NodeId to);
+  // The loop has stopped, perhaps during a slice.
+  void OnStopped() { lead_.ReportLoss(); }
   [[nodiscard]] Shell& shell() { return shell_; }
   [[nodiscard]] std::shared_ptr<detail::NearPort> near_port() const { return ports_.near(); }
 
@@ -66,14 +69,13 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
     Server& server_;
   };
 
-  Server(net::Runtime& runtime, const ShellOptions& shell,
+  Server(net::Runtime& runtime, const ServiceOptions& options, const ShellOptions& shell,
          std::unique_ptr<storage::LevelDbStorage> disk, const SessionServerOptions& sessions,
          ServiceMachine& machine, OnEnd on_end);
   Status TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls);
   [[nodiscard]] PersistSeq DurableAtFounding() const;
   Instant EndTurn(Instant now);
   Instant TendMachine(Instant now, ServiceMachine& machine);
-  void TellOfLead();
   void TellOfMembers();
   void FollowOwnAddress();
 
@@ -118,9 +120,8 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   paxos::detail::Backups backups_{sessions_};
   ClientPorts ports_;
   paxos::detail::Subscriptions subscriptions_;
-  decltype(ServiceOptions::on_lead) on_lead_;
+  detail::LeadReporter lead_;
   decltype(ServiceOptions::on_members) on_members_;
-  std::optional<Ballot> told_leading_;
   bool has_told_members_ = false;
   std::optional<Instant> called_at_;         // of the first call of this turn
   std::unique_ptr<FirstStart> first_start_;  // until that has its verdict
