@@ -147,7 +147,7 @@ ServerVerdict SharedTrouble(const ReplicaView& view, const Condition& condition)
   using enum ServerState;
   if (condition.disk.IsFarBehind())
     return {kCatchingUp, "its disk is too slow for the load, and has to catch up"};
-  if (view.machine.Lags(view.options, view.now))
+  if (view.machine.IsHeldUp(view.options, view.now))
     return {kCatchingUp, "its state machine is too slow for the load, and has a backlog to apply"};
   if (!condition.has_met_peers)
     return {kWaiting, "it has just started, and waits to meet its peers"};

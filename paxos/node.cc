@@ -303,6 +303,8 @@ Output Node::TakeOutput() {
 
 bool Node::Apply(Output& output) {
   if (failed()) return false;
+  const detail::MachineOwner* const owner = applier_.owner();
+  if (owner != nullptr) backlog_.SetTimeInQuestions(owner->TimeInQuestions(now_));
   backlog_.Add(now_, output, issued_);
   const detail::StateStep* const step = backlog_.DueStep(durable_);
   const auto stepped = step != nullptr ? snapshots_.Do(applier_, *step) : std::nullopt;
@@ -310,7 +312,7 @@ bool Node::Apply(Output& output) {
   if (stepped && !stepped->ok()) Fail(*stepped);
   const bool has_applied = !failed() && applier_.ApplyAndReport(*replica_, backlog_);
   detail::OwnMachine machine = backlog_.summary();
-  if (IsMachineLent()) machine.since = std::min(machine.since, applier_.owner()->busy_since());
+  if (owner != nullptr) machine.busy_since = owner->busy_since();
   replica_->OnBacklog(machine);
   return stepped || has_applied;
 }

@@ -28,7 +28,9 @@ using Saved = Result<std::unique_ptr<FrozenState>>;
 class MachineOwner {
  public:
   virtual ~MachineOwner() = default;
-  // When the running slice began; kNever: none runs. Only then may the node call the other two.
+  // How long the machine has worked on questions, in all.
+  [[nodiscard]] virtual Duration TimeInQuestions(Instant now) const = 0;
+  // When the running slice began; kNever: none runs. Only then may the node take results.
   [[nodiscard]] virtual Instant busy_since() const = 0;
   virtual Applied* TakeApplied() = 0;  // the next command's result, or null
   virtual std::optional<Saved> TakeSaved() = 0;

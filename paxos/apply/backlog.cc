@@ -30,7 +30,7 @@ void Backlog::Add(Instant now, Output& output, PersistSeq issued) {
     const std::size_t bytes = EncodedSizeBound(*delivery.entry);
     commands_ += delivery.entry->commands.size();
     bytes_ += bytes;
-    deliveries_.push_back({std::move(delivery), now, bytes});
+    deliveries_.push_back({std::move(delivery), now, bytes, in_questions_});
   }
   for (const Done& outcome : output.done) outcomes_.push_back(outcome);
 }
@@ -119,7 +119,10 @@ OwnMachine Backlog::summary() const {
   const auto waits_for_log = [](const StateStep& step) { return step.commits || step.restores; };
   return {.bytes = bytes_ + kOutcomeBytes * outcomes_.size(),
           .since = deliveries_.empty() ? kNever : deliveries_.front().since,
-          .is_pausing = std::ranges::any_of(steps_, waits_for_log)};
+          .is_pausing = std::ranges::any_of(steps_, waits_for_log),
+          .in_questions = deliveries_.empty()
+                              ? Duration{}
+                              : in_questions_ - deliveries_.front().in_questions_before};
 }
 
 BacklogStatus Backlog::status(Instant now) const {

@@ -35,6 +35,8 @@ class Backlog {
  public:
   // Takes the machine's share out of `output`. `issued` is the newest batch of the log.
   void Add(Instant now, Output& output, PersistSeq issued);
+  // Before Add: MachineOwner::TimeInQuestions.
+  void SetTimeInQuestions(Duration total) { in_questions_ = total; }
 
   // What the machine does next. At most one of the two is not null.
   [[nodiscard]] const StateStep* NextStep() const;
@@ -66,6 +68,7 @@ class Backlog {
     Delivery delivery{};
     Instant since{};
     std::size_t bytes = 0;
+    Duration in_questions_before{};
   };
 
   std::deque<Waiting> deliveries_;
@@ -74,6 +77,7 @@ class Backlog {
   std::size_t sifted_ = 0;  // so many of the first outcomes are known to need the state
   std::size_t commands_ = 0;
   std::size_t bytes_ = 0;
+  Duration in_questions_{};
 };
 
 }  // namespace paxos::detail

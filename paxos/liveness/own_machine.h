@@ -9,10 +9,16 @@
 
 namespace paxos::detail {
 
+// What a follower acknowledges in place of its chosen prefix while its machine is held up, but not
+// overworked. Leaders of earlier releases take it for one that is behind, to the same effect.
+inline constexpr Slot kPrefixOfHeldUp{1};
+
 struct OwnMachine {
   std::uint64_t bytes = 0;
-  Instant since = kNever;   // of the oldest slot in the backlog, or of a slice that still runs
-  bool is_pausing = false;  // the backlog has a checkpoint, or a switch of databases [K2]
+  Instant since = kNever;       // of the oldest slot in the backlog
+  bool is_pausing = false;      // the backlog has a checkpoint, or a switch of databases [K2]
+  Instant busy_since = kNever;  // when the running slice began
+  Duration in_questions{};      // how much of the oldest slot's wait the machine spent on questions
 
   [[nodiscard]] Duration WaitedFor(Instant now) const {
     return now > since ? now - since : Duration{};
@@ -25,9 +31,17 @@ struct OwnMachine {
   [[nodiscard]] bool IsHalfFull(const ReplicaOptions& options) const {
     return bytes > options.backlog_bytes_max / 2;
   }
-  // A leader refuses users' commands, and a follower tells its leader that it does not keep up.
+  // A leader refuses users' commands.
   [[nodiscard]] bool Lags(const ReplicaOptions& options, Instant now) const {
     return IsHalfFull(options) || WaitedFor(now) >= options.backlog_wait_max;
+  }
+  // A follower asks its leader for less work. That would not shorten a question.
+  [[nodiscard]] bool IsOverworked(const ReplicaOptions& options, Instant now) const {
+    return Lags(options, now - in_questions);
+  }
+  // It would be a poor leader, even if nothing waits.
+  [[nodiscard]] bool IsHeldUp(const ReplicaOptions& options, Instant now) const {
+    return Lags(options, now) || (now > busy_since && now - busy_since >= options.backlog_wait_max);
   }
   // It takes no command, and does not vote.
   [[nodiscard]] bool IsFull(const ReplicaOptions& options) const {
@@ -35,7 +49,7 @@ struct OwnMachine {
   }
 
   friend bool operator==(const OwnMachine&, const OwnMachine&) = default;
-  friend PAXOS_SERIALIZE(OwnMachine, bytes, since, is_pausing);
+  friend PAXOS_SERIALIZE(OwnMachine, bytes, since, is_pausing, busy_since, in_questions);
 };
 
 }  // namespace paxos::detail

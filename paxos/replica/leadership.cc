@@ -26,7 +26,9 @@ void Leadership::OnAck(const ReplicaView& view, Outbox& outbox, NodeId from,
                        const HeartbeatAck& message) {
   const std::optional<Slot> then = heartbeats.PrefixAt(message.round);
   const bool can_vote = message.chosen_prefix != Slot{} || then == Slot{};
-  const bool keeps_up = then && can_vote && message.chosen_prefix + view.options.alpha >= *then;
+  const bool is_held_up = message.chosen_prefix == kPrefixOfHeldUp && then > kPrefixOfHeldUp;
+  const bool keeps_up =
+      then && can_vote && !is_held_up && message.chosen_prefix + view.options.alpha >= *then;
   followers.OnAck(view.now, from, message.chosen_prefix, keeps_up);
   if (can_vote || view.configurations().newest().IsReadReplica(from))  // [M2]
     overworked.erase(from);
@@ -60,8 +62,12 @@ bool Leadership::PushesBack(const ReplicaView& view, Urgency urgency) const {
   if (urgency != Urgency::kUser) return view.machine.IsFull(view.options);
   if (view.machine.Lags(view.options, view.now)) return true;
   if (overworked.empty()) return false;
-  return !view.voters().HasQuorum(
-      [&](NodeId node) { return node == view.self() || followers.IsReady(view.now, node); });
+  return !view.voters().HasQuorum([&](NodeId node) {
+    if (node == view.self() || followers.IsReady(view.now, node)) return true;
+    const std::optional<MemberHealth> health = followers.HealthOf(view.now, node);
+    return health && health->chosen == kPrefixOfHeldUp &&
+           health->silent_for <= view.options.election_timeout_max;
+  });
 }
 
 }  // namespace paxos::detail

@@ -471,15 +471,20 @@ void Replica::On(NodeId from, const Heartbeat& message) {
   OnLeaderHeard(from);
   for (const auto& [node, seq] : message.durable) peers_.NoteDurable(view(), node, seq);
   OnMark(message.ballot, message.chosen_prefix, from);
-  // A node whose disk stands still confirms reads, but must not be taken for one that can vote.
-  // One whose state machine lags says the same, so that it gets neither the lead nor more work.
-  const bool is_of_no_use =
-      (!MayVote() || machine_.Lags(options_, now_)) && view().level() >= kMembersLevel;
-  const HeartbeatAck ack{message.ballot, message.round, is_of_no_use ? Slot{} : learner_.prefix()};
+  const HeartbeatAck ack{message.ballot, message.round, PrefixToAcknowledge()};
   const auto lease =
       upgrade_.TakesReadLeases(from) ? grants_.Grant(now_, ack.ballot) : std::nullopt;  // [U1]
   if (lease) return outbox_.Send(from, ReadLeaseAck{ack, *lease});
   outbox_.Send(from, ack);
+}
+
+// A node whose disk stands still confirms reads, but must not be taken for one that can vote. One
+// whose state machine is overworked says the same, so that it gets neither the lead nor more work.
+Slot Replica::PrefixToAcknowledge() const {
+  const Slot prefix = learner_.prefix();
+  if (view().level() < kMembersLevel) return prefix;
+  if (!MayVote() || machine_.IsOverworked(options_, now_)) return Slot{};
+  return machine_.IsHeldUp(options_, now_) ? std::min(prefix, detail::kPrefixOfHeldUp) : prefix;
 }
 
 void Replica::OnLeaderHeard(NodeId leader) {
@@ -616,7 +621,7 @@ void Replica::AskForVotes() {
   // A pull that waits for its sender must not hold it back: that may be the leader who is gone.
   if (!peers_.MayCampaign(view()) || !MayVote() || fetcher_.IsStoringAPart(view()))
     return election_.Rearm(now_);
-  const bool lets_others_first = machine_.Lags(options_, now_) || Differs();  // [C4]
+  const bool lets_others_first = machine_.IsHeldUp(options_, now_) || Differs();  // [C4]
   if (lets_others_first && !election_.IsOverdue(now_)) return election_.Rearm(now_);
   outbox_.SendToAll(voters(), election_.Ask(now_, proposer_.NextBallot(highest_seen_)));
 }

@@ -251,6 +251,7 @@ class Replica {
   // ---- leading and following
   void OnHeartbeatDue();
   void On(NodeId from, const Heartbeat& message);
+  [[nodiscard]] Slot PrefixToAcknowledge() const;
   void OnLeaderHeard(NodeId leader);
   void OnAck(NodeId from, const HeartbeatAck& ack, std::optional<Duration> lease);
   void On(NodeId from, const Preempted& message);

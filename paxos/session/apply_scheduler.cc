@@ -18,7 +18,10 @@ void ApplyScheduler::Start(std::function<bool(Instant)> is_over) {
 
 void ApplyScheduler::Drain(Instant now) {
   now_ = now;
-  if (!is_busy_ && !last_slice_) last_slice_ = now_ - slice_.since;
+  if (!is_busy_ && !last_slice_) {
+    in_questions_ = TimeInQuestions(now_);
+    last_slice_ = now_ - slice_.since;
+  }
   calls_.Drain(now_);
   if (!is_busy_) TickAtNewLevel();
   if (executor_ || !BeginSlice()) return;
@@ -35,6 +38,11 @@ void ApplyScheduler::EndTurn() {
 Instant ApplyScheduler::next_wakeup() const {
   if (is_busy_ && !node_.failed()) return next_notice_;
   return MayBeginSlice() && !questions_.empty() ? now_ : kNever;
+}
+
+Duration ApplyScheduler::TimeInQuestions(Instant now) const {
+  return in_questions_ +
+         (slice_.answers_questions && !last_slice_ ? now - slice_.since : Duration{});
 }
 
 std::optional<bool> ApplyScheduler::NeedsUsers() const {
@@ -177,18 +185,20 @@ void ApplyScheduler::ConfirmRenewals() {
   }
 }
 
-// A follower keeps only the client whose question runs. Its other clients do better elsewhere.
+// A follower keeps only the client whose question runs. Its other clients do better elsewhere. But
+// a read replica keeps all [M2]: it is there so that their questions do not hold up the voters.
 void ApplyScheduler::TellWhoWaits() {
   const Instant long_ago = now_ - kBetweenNotices;
   const bool is_slice_long = is_busy_ && slice_.since <= long_ago;
+  const bool keeps_all = calls_.IsLeading() || calls_.IsReadReplica();
   std::set<ConnectionId> waiting;
   if (is_slice_long && slice_.answers_questions) {
     if (const auto asker = questions_.running()) waiting.insert(*asker);
   }
-  if (calls_.IsLeading() || !is_slice_long) {
+  if (keeps_all || !is_slice_long) {
     for (const ConnectionId each : questions_.WaitingSince(long_ago)) waiting.insert(each);
   }
-  if (calls_.IsLeading() && (is_slice_long || node_.backlog().wait >= kBetweenNotices)) {
+  if (keeps_all && (is_slice_long || node_.backlog().wait >= kBetweenNotices)) {
     calls_.requests().ForEach([&](const PendingRequest& each) {
       const bool is_of_client = each.asker.request != RequestId{};  // and not of a backup
       if (is_of_client && !each.waiting) waiting.insert(each.asker.connection);

@@ -93,6 +93,7 @@ class ApplyScheduler final : private MachineOwner {
     std::exception_ptr thrown{};
   };
 
+  [[nodiscard]] Duration TimeInQuestions(Instant now) const override;
   [[nodiscard]] Instant busy_since() const override { return is_busy_ ? slice_.since : kNever; }
   Applied* TakeApplied() override {
     return taken_ < slice_.applied.size() ? &slice_.applied[taken_++] : nullptr;
@@ -128,6 +129,7 @@ class ApplyScheduler final : private MachineOwner {
   std::size_t taken_ = 0;  // how many of the slice's results the node has taken in
   Questions questions_;
   std::optional<Duration> last_slice_ = Duration{};  // none: it is not measured yet
+  Duration in_questions_{};                          // all measured slices of questions together
   Instant switch_at_{};
   Instant next_notice_{};
   Instant next_foresight_{};

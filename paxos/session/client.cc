@@ -534,7 +534,10 @@ void SessionClient::OnDeadline(Instant now, CallId id) {
   // A busy server would still run the question, and may hang in it.
   const bool leaves = now < busy_until_ && OldestSentQuestion(calls_) == id;
   calls_.Remove(id);
-  if (leaves) LeaveServer(now);
+  if (leaves) {
+    LeaveServer(now);
+    link_.ForgiveHome();
+  }
   if (!was_opening) return;
   opening_.reset();
   EndSessionCalls(CallFailure::kNoSession, "no session could be opened in time");

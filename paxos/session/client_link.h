@@ -66,6 +66,12 @@ class ClientLink {
   void SetServers(const std::vector<std::string>& addresses);
   // The server to prefer; empty: none. After it has failed, others serve for a growing while.
   void SetHome(const std::string& address) { home_ = address; }
+  // After Leave: if that was the home, it has not failed, and gets the next attempt too.
+  void ForgiveHome() {
+    if (endpoint_ != home_) return;
+    home_again_ = Instant::min();
+    home_failures_ = 0;
+  }
   // That while is over, and the present server has done some work; call Leave.
   [[nodiscard]] bool IsDueHome(Instant now) const {
     return !home_.empty() && IsUp() && failures_ == 0 && now >= home_again_ && endpoint_ != home_;

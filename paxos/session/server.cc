@@ -283,9 +283,15 @@ void SessionServer::OnProposal(const Done& outcome, const std::optional<std::str
 void SessionServer::OnRead(const Done& outcome) {
   if (observer_ != nullptr) observer_->OnRead(outcome);
   age_.OnOutcome(outcome);
-  if (const auto* refused = std::get_if<ReadRefused>(&outcome))
-    return AnswerNotDone(PendingId(refused->id.value()),
-                         WhyRefused(refused->why, refused->leader_hint));
+  if (const auto* refused = std::get_if<ReadRefused>(&outcome)) {
+    // [M2] A read replica that lags only because its machine is busy sends nobody to the voters.
+    const bool is_only_busy =
+        IsReadReplica() && node_.replica().leader_hint() &&
+        detail::OwnMachine{node_.backlog().bytes}.HasEnoughWork(node_.replica().options());
+    return AnswerNotDone(
+        PendingId(refused->id.value()),
+        WhyRefused(is_only_busy ? Refusal::kOverloaded : refused->why, refused->leader_hint));
+  }
   const PendingId id(std::get<ReadReady>(outcome).id.value());
   if (requests_.Find(id) == nullptr) return;
   // Also a read that was asked while this node followed: it is answered as a leader's.

@@ -152,6 +152,9 @@ class SessionServer final : private NodeEvents {
   [[nodiscard]] std::size_t pending() const { return requests_.size(); }
 
   // ---- internal, for an ApplyScheduler
+  [[nodiscard]] bool IsReadReplica() const {
+    return node_.replica().configurations().newest().IsReadReplica(self_);
+  }
   [[nodiscard]] const RequestTable& requests() const { return requests_; }
   // Answers the keep-alives of a Renew that is not applied yet, and will find these alive [T1].
   void ConfirmRenewal(ProposalId id, CommandIndex index, const std::vector<SessionId>& alive) {

@@ -109,7 +109,22 @@ void Caller::OpenSessionIfNone(Instant now) {
 }
 
 CallId Caller::Ask(const Inquiry& inquiry, Duration limit, Callback<std::string> on_end) {
-  return Send(Encode(inquiry), KindOf(inquiry), limit, std::move(on_end));
+  const CallId id = Send(Encode(inquiry), KindOf(inquiry), limit, std::move(on_end));
+  const bool is_for_machine =
+      std::holds_alternative<Question>(inquiry) || std::holds_alternative<LocalInquiry>(inquiry);
+  if (holds_questions_ && is_for_machine) held_[id] = {inquiry, detail::DeadlineIn(limit)};
+  return id;
+}
+
+void Caller::PassQuestionsTo(Caller& reader) {
+  for (const auto& [id, held] : std::exchange(held_, {})) {
+    if (is_closed_ || !calls_.IsPending(id)) continue;
+    calls_.StopAsking(id);
+    const Duration left = held.deadline == kNever ? kNoTimeLimit : held.deadline - net::Now();
+    const CallId there = reader.Ask(held.inquiry, left, nullptr);
+    reader.awaited_[there.value()] = std::move(awaited_.extract(id.value()).mapped());
+    passed_[id] = [&reader, there] { reader.Cancel(there); };
+  }
 }
 
 CallId Caller::Ask(const ReadEmitted& read, std::optional<Duration> limit,
@@ -139,6 +154,7 @@ CallId Caller::Send(std::string inquiry, Kind kind, Duration limit, Callback<std
 }
 
 void Caller::Cancel(CallId call) {
+  if (const auto passed = passed_.extract(call)) return passed.mapped()();
   const auto found = awaited_.find(call.value());
   if (found == awaited_.end()) return;
   found->second.is_cancelled = true;
@@ -242,9 +258,12 @@ void Caller::LearnServers() {
   }
   calls_.SetServers(addresses);
   if (on_members_) on_members_(*known, endpoint_);
+  holds_questions_ = false;
+  held_.clear();
 }
 
 void Caller::Deliver(EndedCall ended) {
+  held_.erase(ended.call);
   auto awaited = awaited_.extract(ended.call.value());
   if (awaited.empty()) return;
   give_ups_.erase({awaited.mapped().give_up_at, ended.call});
@@ -373,11 +392,13 @@ void Caller::OnAccepted(ServerKind server) {
   has_connected_ = true;
   members_report_.clear();
   is_instance_owed_ = server == ServerKind::kChecksTies;
-  if (changes_instance_ != InstanceId{}) {
-    if (is_instance_owed_)
-      return SendRequests({{kTieRequest, Question{Encode(paxos::detail::Ties{})}}});
-    EndChanges();  // [U1] no older server takes part in a cluster that has an id
-  }
+  const bool has_changes = changes_instance_ != InstanceId{};
+  if (is_instance_owed_ && (has_changes || has_held_questions()))
+    return SendRequests({{kTieRequest, Question{Encode(paxos::detail::Ties{})}}});
+  if (has_changes) EndChanges();  // [U1] no older server takes part in a cluster that has an id
+  // From here on questions leave at once. If they were passed on, they would run twice.
+  holds_questions_ = false;
+  held_.clear();
   is_link_up_ = true;
   calls_.OnConnected(link_, server);
 }

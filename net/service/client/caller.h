@@ -50,6 +50,12 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   using OnMembers = std::function<void(const MembersReport& report, const std::string& endpoint)>;
   void WhenMembersAreTold(OnMembers tell) { on_members_ = std::move(tell); }
   void SetHome(const std::string& address) { calls_.SetHome(home_ = address); }
+  // Questions to the machine that are asked before the first list of members wait for that list,
+  // since they may belong to a read replica. From OnMembers, PassQuestionsTo gives them to
+  // `reader`.
+  void HoldFirstQuestions() { holds_questions_ = true; }
+  [[nodiscard]] bool has_held_questions() const { return !held_.empty(); }
+  void PassQuestionsTo(Caller& reader);
   // It avoids its home while that is of another cluster than the server to which `other` is
   // connected. `other` must outlive it.
   void KeepToClusterOf(const Caller& other) { guide_ = &other; }
@@ -75,6 +81,10 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
     bool is_cancelled = false;
     bool is_of_another_cluster = false;
     Instant give_up_at = kNever;  // if its withdrawal is not confirmed by then
+  };
+  struct Held {
+    Inquiry inquiry{};
+    Instant deadline{};
   };
   struct Delayed {
     Inquiry inquiry{};
@@ -145,6 +155,9 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   InstanceId members_instance_{};
   std::uint64_t members_version_ = 0;
   OnMembers on_members_;
+  bool holds_questions_ = false;
+  std::map<CallId, Held> held_;
+  std::map<CallId, std::function<void()>> passed_;  // each with what cancels it at the reader
   net::detail::ServerConnection connection_{runtime_, *this};
   std::optional<detail::NearConnection> near_;  // in its place
 };

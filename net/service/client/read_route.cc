@@ -12,6 +12,7 @@ ReadRoute::ReadRoute(net::Runtime& runtime, ClientOptions options, Caller& calls
   if (const auto given = ParseAddresses(options_.servers); given && !given->empty())
     first_ = given->front();
   calls_.WhenMembersAreTold(std::bind_front(&ReadRoute::OnMembers, this, &calls_));
+  calls_.HoldFirstQuestions();
 }
 
 // The second Caller is given the voters too, since the replica may be down before it has met it.
@@ -61,6 +62,8 @@ void ReadRoute::OnMembers(const Caller* from, const MembersReport& report,
     if (is_first && member.role == MemberRole::kReadReplica) is_first_a_replica_ = true;
   }
   if (reads_ != nullptr) reads_->SetHome(is_first_a_replica_ ? first_ : "");
+  if (!calls_.has_held_questions()) return;
+  if (Caller& reader = Choose(); &reader != &calls_) calls_.PassQuestionsTo(reader);
 }
 
 }  // namespace paxos::service::detail
