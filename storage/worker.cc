@@ -1,8 +1,11 @@
 #include "storage/worker.h"
 
+#include <algorithm>
 #include <system_error>
 
 namespace paxos::storage {
+
+using paxos::detail::MutexLock;
 
 Worker::Worker(detail::ThreadPool* pool, const char* name)
     : own_pool_(pool == nullptr ? std::make_unique<detail::ThreadPool>(1, name) : nullptr),
@@ -10,17 +13,10 @@ Worker::Worker(detail::ThreadPool* pool, const char* name)
 
 void Worker::Do(std::function<void()> work) {
   detail::ThreadPool& pool = pool_;  // the work may lead to this worker's end
-  std::unique_lock lock(pool.mutex_);
-  if (!Queue(std::move(work))) return;
+  MutexLock lock(pool.mutex_);
+  if (!pool.Queue(*this, std::move(work))) return;
   lock.unlock();
   pool.more_.notify_one();
-}
-
-bool Worker::Queue(std::function<void()> work) {
-  const bool was_idle = waiting_.empty() && !is_working_ && !is_stopping_;
-  waiting_.push_back(std::move(work));
-  if (was_idle) pool_.ready_.push_back(this);
-  return was_idle;
 }
 
 void Worker::DoAfter(std::chrono::milliseconds pause, std::function<void()> work) {
@@ -29,7 +25,7 @@ void Worker::DoAfter(std::chrono::milliseconds pause, std::function<void()> work
 
 // Each idle thread sleeps until the first alarm, since any of the others may get long work.
 void Worker::DoAt(std::chrono::steady_clock::time_point when, std::function<void()> work) {
-  const std::lock_guard lock(pool_.mutex_);
+  const MutexLock lock(pool_.mutex_);
   if (is_stopping_) return;
   pool_.alarms_.erase({later_at_, this});
   if (pool_.alarms_.empty() || when < pool_.alarms_.begin()->first) pool_.more_.notify_all();
@@ -39,7 +35,7 @@ void Worker::DoAt(std::chrono::steady_clock::time_point when, std::function<void
 }
 
 void Worker::Stop() {
-  const std::lock_guard lock(pool_.mutex_);
+  const MutexLock lock(pool_.mutex_);
   is_stopping_ = true;
   pool_.alarms_.erase({later_at_, this});
   std::erase(pool_.ready_, this);
@@ -47,37 +43,75 @@ void Worker::Stop() {
 
 void Worker::Join() {
   Stop();
-  std::unique_lock lock(pool_.mutex_);
+  MutexLock lock(pool_.mutex_);
   pool_.done_.wait(lock, [this] { return !is_working_; });
 }
 
 namespace detail {
 
-ThreadPool::ThreadPool(std::size_t threads, const char* name) {
+ThreadPool::ThreadPool(std::size_t threads, const char* name) : size_(threads), name_(name) {
   try {
-    while (threads_.size() < threads)
-      threads_.push_back(paxos::detail::StartThread(name, [this] { Run(); }));
+    const MutexLock lock(mutex_);
+    while (threads_.size() < size_) AddThread();
   } catch (const std::system_error&) {
     End();
     throw;
   }
 }
 
-void ThreadPool::End() {
-  {
-    const std::lock_guard lock(mutex_);
-    is_ending_ = true;
-  }
-  more_.notify_all();
-  threads_.clear();
+void ThreadPool::AddThread() {
+  std::list<Thread> added(1);
+  added.front().thread =
+      paxos::detail::StartThread(name_, [this, self = added.begin()] { Run(self); });
+  threads_.splice(threads_.end(), added);
 }
 
-void ThreadPool::Run() {
-  std::unique_lock lock(mutex_);
+// Each long piece brings two threads, so that a quick piece soon passes a whole round of long ones.
+void ThreadPool::MakeUpForLongWork() {
+  constexpr std::chrono::milliseconds kLong{50};
+  std::list<Thread> joined;  // after the lock is released
+  const MutexLock lock(mutex_);
+  joined.swap(retired_);
+  const Clock::time_point long_ago = Clock::now() - kLong;
+  std::size_t demand = ready_.size();
+  wanted_ = size_;
+  for (const Thread& each : threads_) {
+    if (each.busy_since != Clock::time_point::max()) ++demand;
+    if (each.busy_since <= long_ago) wanted_ += 2;
+  }
+  if (threads_.size() > wanted_) more_.notify_all();
+  try {
+    while (threads_.size() < std::min(wanted_, demand)) AddThread();
+  } catch (const std::system_error&) {
+    // The work waits for a thread that there is, or for the next call.
+  }
+}
+
+void ThreadPool::End() {
+  std::list<Thread> joined;
+  const MutexLock lock(mutex_);
+  is_ending_ = true;
+  joined.swap(threads_);
+  more_.notify_all();
+}
+
+bool ThreadPool::Queue(Worker& worker, std::function<void()> work) {
+  const bool was_idle = worker.waiting_.empty() && !worker.is_working_ && !worker.is_stopping_;
+  worker.waiting_.push_back(std::move(work));
+  if (was_idle) ready_.push_back(&worker);
+  return was_idle;
+}
+
+void ThreadPool::Run(std::list<Thread>::iterator self) {
+  MutexLock lock(mutex_);
   while (!is_ending_) {
+    if (threads_.size() > wanted_) {
+      more_.notify_one();  // it may have been woken for work
+      return retired_.splice(retired_.end(), threads_, self);
+    }
     QueueWhatIsDue();
     if (!ready_.empty())
-      RunNext(lock);
+      RunNext(lock, *self);
     else if (alarms_.empty())
       more_.wait(lock);
     else
@@ -88,21 +122,23 @@ void ThreadPool::Run() {
 void ThreadPool::QueueWhatIsDue() {
   while (!alarms_.empty() && alarms_.begin()->first <= Clock::now()) {
     Worker& worker = *alarms_.extract(alarms_.begin()).value().second;
-    worker.Queue(std::exchange(worker.later_, nullptr));
+    Queue(worker, std::exchange(worker.later_, nullptr));
   }
 }
 
-void ThreadPool::RunNext(std::unique_lock<std::mutex>& lock) {
+void ThreadPool::RunNext(std::unique_lock<std::mutex>& lock, Thread& self) {
   Worker& worker = *ready_.front();
   ready_.pop_front();
   std::function<void()> work = std::move(worker.waiting_.front());
   worker.waiting_.pop_front();
   worker.is_working_ = true;
+  self.busy_since = Clock::now();
   lock.unlock();
   work();
   work = nullptr;  // what it holds may take long to end, too
   lock.lock();
   worker.is_working_ = false;
+  self.busy_since = Clock::time_point::max();
   if (worker.is_stopping_)
     done_.notify_all();
   else if (!worker.waiting_.empty())

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <list>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -35,22 +36,38 @@ class ThreadPool {
   ThreadPool(const ThreadPool&) = delete;
   ThreadPool& operator=(const ThreadPool&) = delete;
 
+  // From any thread, now and then. Nobody knows beforehand which piece will be long. So if long
+  // pieces have kept other work waiting, the pool gets more threads, until a later call finds them
+  // unneeded. It never starts more than one for each worker.
+  void MakeUpForLongWork();
+
  private:
   friend Worker;
   using Clock = std::chrono::steady_clock;
+  struct Thread {
+    Clock::time_point busy_since = Clock::time_point::max();
+    std::jthread thread{};
+  };
 
-  void Run();
-  void QueueWhatIsDue();
-  void RunNext(std::unique_lock<std::mutex>& lock);
+  void AddThread() PAXOS_REQUIRES(mutex_);
+  void Run(std::list<Thread>::iterator self);
+  void QueueWhatIsDue() PAXOS_REQUIRES(mutex_);
+  void RunNext(std::unique_lock<std::mutex>& lock, Thread& self) PAXOS_REQUIRES(mutex_);
+  // Says whether the worker has become ready.
+  bool Queue(Worker& worker, std::function<void()> work) PAXOS_REQUIRES(mutex_);
   void End();
 
-  std::mutex mutex_;  // also for the workers
+  const std::size_t size_;
+  const char* const name_;
+  paxos::detail::Mutex mutex_;  // also guards the queue and the flags of each worker
   std::condition_variable more_;
   std::condition_variable done_;  // a stopped worker's last piece
-  std::deque<Worker*> ready_;
-  std::set<std::pair<Clock::time_point, Worker*>> alarms_;
-  bool is_ending_ = false;
-  std::vector<std::jthread> threads_;
+  std::deque<Worker*> ready_ PAXOS_GUARDED_BY(mutex_);
+  std::set<std::pair<Clock::time_point, Worker*>> alarms_ PAXOS_GUARDED_BY(mutex_);
+  bool is_ending_ PAXOS_GUARDED_BY(mutex_) = false;
+  std::size_t wanted_ PAXOS_GUARDED_BY(mutex_) = size_;
+  std::list<Thread> threads_ PAXOS_GUARDED_BY(mutex_);
+  std::list<Thread> retired_ PAXOS_GUARDED_BY(mutex_);  // still to be joined
 };
 
 }  // namespace detail
@@ -77,9 +94,6 @@ class Worker {
 
  private:
   friend detail::ThreadPool;
-
-  // With the pool's mutex. Says whether the worker has become ready.
-  bool Queue(std::function<void()> work);
 
   const std::unique_ptr<detail::ThreadPool> own_pool_;
   detail::ThreadPool& pool_;

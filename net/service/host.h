@@ -1,4 +1,4 @@
-// Many services in one process, on two ports and a fixed number of threads: the shards of a store,
+// Many services in one process, on two ports and a few shared threads: the shards of a store,
 // for example. Each is a *group*: a cluster with its own name, state machine, members, directory
 // and certificates. docs/embed/groups.md begins with a whole program.
 //
@@ -61,7 +61,7 @@ struct HostOptions {
 
   // A group uses one thread of a kind at a time, or two loop threads. So it takes several groups
   // that hang to hold up the others. But one thread writes all of LevelDB's tables, and one all
-  // small files.
+  // small files. While slow state machines occupy their pool, it gets further threads.
   std::size_t loop_threads = 3;        // the protocol, and callbacks
   std::size_t machine_threads = 3;     // state machines
   std::size_t disk_threads = 4;        // writes and syncs of logs
@@ -97,7 +97,8 @@ class Host {
   //
   // The host sets the log, the write buffer and the disk's reserve. It refuses `options` with a
   // directory, certificates, addresses, signals, `io` or forks. A state machine is called by one
-  // thread at a time, but not always by the same one, and so are the functions in `options`. A
+  // thread at a time, but not always by the same one, and so are the functions in `options`
+  // (but see DiskState::MayChangeThreads and ServiceOptions::on_lead_lost). A
   // certificate that is not valid yet is an error, since waiting for it would hold up the start of
   // other groups.
   Result<std::unique_ptr<Service>> Start(const std::string& group,

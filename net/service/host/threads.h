@@ -30,7 +30,9 @@ struct HostThreads {
       : loops(options.loop_threads),
         machines(options.machine_threads, "q-machine"),
         disks(options.disk_threads, "q-log"),
-        background(options.background_threads, "q-background") {}
+        background(options.background_threads, "q-background") {
+    WatchMachines();
+  }
 
   LoopThreads loops;
   storage::detail::ThreadPool machines;
@@ -39,6 +41,12 @@ struct HostThreads {
   // For `witnessed` and `history`. Among the logs, those of 100 busy groups would take most syncs.
   storage::detail::ThreadPool small_files{1, "q-files"};
   storage::detail::ThreadPool watchers{1, "q-watch"};
+
+ private:
+  // So that groups with quick machines always find a thread.
+  void WatchMachines();
+
+  storage::Worker watcher_{&watchers};
 };
 
 }  // namespace paxos::service::detail
