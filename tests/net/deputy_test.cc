@@ -50,6 +50,25 @@ TEST(DeputyTest, TurnsGoOnDuringALongErrandAndComeBackAfterIt) {
   }
 }
 
+TEST(DeputyTest, WhatATurnThrowsDuringAnErrandComesOutOfRun) {
+  Runtime runtime({.errand_patience = milliseconds{1}});
+  std::promise<void> told;
+  runtime.RunErrand([&] { told.get_future().get(); });
+  runtime.Post([] { throw std::length_error("oops"); });
+  EXPECT_THROW(runtime.RunThen([&] { told.set_value(); }), std::length_error);
+}
+
+TEST(DeputyTest, AnErrandThatThrowsTakesTheTurnsBack) {
+  Runtime runtime({.errand_patience = milliseconds{1}});
+  std::promise<void> stood_in;
+  runtime.RunErrand([&] {
+    stood_in.get_future().get();
+    throw std::length_error("oops");
+  });
+  runtime.Post([&] { stood_in.set_value(); });
+  EXPECT_THROW(runtime.Run(), std::length_error);
+}
+
 TEST(DeputyTest, AStopIsToldDuringAnErrandAndEndsTheRunAfterIt) {
   Runtime runtime({.errand_patience = milliseconds{1}});
   std::promise<void> told;

@@ -18,6 +18,16 @@ namespace paxos::service {
 
 inline constexpr Duration kPatience = std::chrono::seconds{60};
 
+template <class Condition>
+bool Eventually(const Condition& is_so) {
+  const auto end = std::chrono::steady_clock::now() + kPatience;
+  while (!is_so()) {
+    if (std::chrono::steady_clock::now() > end) return false;
+    std::this_thread::sleep_for(milliseconds{5});
+  }
+  return true;
+}
+
 // "add" counts, and a question is answered with the sum. Any other call goes to `other`.
 struct Tally : ServiceMachine {
   using Other = std::function<std::string(std::string_view call)>;

@@ -14,16 +14,6 @@
 namespace paxos::service::host_test {
 namespace {
 
-template <class Condition>
-bool Eventually(const Condition& is_so) {
-  const auto end = std::chrono::steady_clock::now() + kPatience;
-  while (!is_so()) {
-    if (std::chrono::steady_clock::now() > end) return false;
-    std::this_thread::sleep_for(milliseconds{5});
-  }
-  return true;
-}
-
 long Threads() { return std::distance(std::filesystem::directory_iterator("/proc/self/task"), {}); }
 
 // It restores a peer's snapshot on a background thread.
@@ -215,6 +205,21 @@ TEST_F(HostTest, AMachineThatHangsHoldsUpNoOtherGroup) {
   EXPECT_EQ(Add('a', "quick"), "2");
   release.set_value();
   EXPECT_EQ(At('a', "slow").Wait(), Status::Ok());
+}
+
+TEST_F(HostTest, MoreSlowMachinesThanThreadsHoldUpNoQuickGroup) {
+  std::promise<void> release;
+  other_ = [gate = release.get_future().share()](std::string_view) { return gate.wait(), "done"; };
+  host_options_.machine_threads = 1;
+  for (const char* group : {"quick", "1", "2", "3", "4"}) FoundGroup(group, "a");
+  const long threads = Threads();
+  for (const std::string group : {"1", "2", "3", "4"}) {
+    At('a', group).Ask("wait", [](const auto& /*answer*/) {});
+    EXPECT_TRUE(lines_.Await(group + ": the state machine's Answer has been running"));
+  }
+  EXPECT_EQ(Add('a', "quick"), "1");
+  release.set_value();
+  EXPECT_TRUE(Eventually([&] { return Threads() <= threads; }));
 }
 
 TEST_F(HostTest, ACallbackThatHangsHoldsUpNoOtherGroup) {

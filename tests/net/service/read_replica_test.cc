@@ -1,4 +1,6 @@
 // M2: the voters a, b and c, and the read replica d.
+#include <future>
+
 #include "net/service/admin.h"
 #include "net/service/subscription.h"
 #include "tests/net/service/desk.h"
@@ -24,12 +26,6 @@ class ServiceReplicaTest : public DeskCluster {
     Found("abc");
     JoinReplica(TallyOf('d'));
   }
-  static bool Eventually(const std::function<bool()>& is_so) {
-    const auto end = std::chrono::steady_clock::now() + kPatience;
-    for (; std::chrono::steady_clock::now() < end; std::this_thread::yield())
-      if (is_so()) return true;
-    return false;
-  }
   bool Shows(const std::string& line) {
     return Eventually([&] {
       return services_.at('d')->metrics().find("\nquorate_" + line + "\n") != std::string::npos;
@@ -53,6 +49,24 @@ TEST_F(ServiceReplicaTest, M2_ReadsStayAtTheReplicaAndSeeEachWrite) {
     EXPECT_TRUE(Shows(line)) << line;
   EXPECT_TRUE(Says(Describe(*ClientOf('a')->AskForStatus().get()), ": replica, "));
   EXPECT_TRUE(Says(MessageOf(remote->HandOver("d").get()), "does not vote"));
+}
+
+TEST_F(ServiceReplicaTest, M2_QuestionsWaitAtABusyReplicaOrFail) {
+  other_ = [](std::string_view /*who*/) { return "a voter"; };
+  Found("abc");
+  std::promise<void> release;
+  JoinReplica(std::make_unique<Tally>([gate = release.get_future().share()](
+                                          std::string_view /*who*/) { return gate.wait(), "d"; }));
+  const auto first = ClientOf('d');
+  const Future<std::string> running = first->Ask("who");
+  EXPECT_TRUE(first->Call("add").get());  // its connection goes to the leader
+  const auto second = ClientOf('d');
+  const Future<std::string> impatient = second->Ask("who", std::chrono::seconds{3});
+  const Future<std::string> patient = second->Ask("who");
+  EXPECT_TRUE(Says(MessageOf(impatient.get()), "within 3000 ms. " + ClientAddress('d') + " says"));
+  release.set_value();
+  EXPECT_EQ(*running.get(), "d");
+  EXPECT_EQ(*patient.get(), "d");
 }
 
 TEST_F(ServiceReplicaTest, M2_VotersStandInForADeadReplicaUntilItIsBack) {
