@@ -72,6 +72,10 @@ class Parking final : public ServiceMachine {
   [[nodiscard]] std::uint64_t applied() const { return applied_; }
   [[nodiscard]] std::size_t parked() const { return parked_.size(); }
 
+  [[nodiscard]] bool MayRevoke() const override { return may_revoke; }
+
+  bool may_revoke = true;
+
  private:
   using Calls = std::vector<std::pair<SessionId, std::uint64_t>>;
 
