@@ -168,7 +168,7 @@ void ApplyScheduler::HandOver() {
   if (node_.HandOver(now_).state == ChangeState::kRefused || !slice_.answers_questions) return;
   if (const std::optional<Asker> asker = questions_.GiveUpRunning())
     tell_(*asker, Refused{"the question has held up the leader for longer than machine_stall_max; "
-                          "raise that option, or ask a follower"});
+                          "raise that option, or ask a read replica"});
 }
 
 void ApplyScheduler::ConfirmRenewals() {
