@@ -22,8 +22,8 @@
 // machine holds up no other.
 //
 // If the first of ClientOptions::servers is a read replica, that answers questions and
-// subscriptions, on a connection of their own. The voters do while it is down or cut off, but not
-// while it is busy.
+// subscriptions, on a connection of their own. The voters do while it cannot, unless its
+// machine is busy.
 #pragma once
 
 #include <atomic>

@@ -10,7 +10,7 @@
 namespace paxos::detail {
 
 // What a follower acknowledges in place of its chosen prefix while its machine is held up, but not
-// overworked. Leaders of earlier releases take it for one that is behind, to the same effect.
+// overworked. Leaders of earlier releases take it for one that is far behind.
 inline constexpr Slot kPrefixOfHeldUp{1};
 
 struct OwnMachine {

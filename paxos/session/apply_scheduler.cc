@@ -8,6 +8,9 @@ namespace {
 
 // Well below SessionClientOptions::answer_timeout, after which a client leaves a silent server.
 constexpr Duration kBetweenNotices = milliseconds{200};
+// A client that is sent to the leader takes all its questions along. So a busy read replica sends
+// none there, in an election or while it fetches what it has missed.
+constexpr Duration kTimeToCatchUp = std::chrono::seconds{5};
 
 }  // namespace
 
@@ -190,7 +193,10 @@ void ApplyScheduler::ConfirmRenewals() {
 void ApplyScheduler::TellWhoWaits() {
   const Instant long_ago = now_ - kBetweenNotices;
   const bool is_slice_long = is_busy_ && slice_.since <= long_ago;
-  const bool keeps_all = calls_.IsLeading() || calls_.IsReadReplica();
+  const Replica& replica = node_.replica();
+  const bool is_read_replica =
+      replica.configurations().newest().IsReadReplica(replica.options().self);
+  const bool keeps_all = calls_.IsLeading() || is_read_replica;
   std::set<ConnectionId> waiting;
   if (is_slice_long && slice_.answers_questions) {
     if (const auto asker = questions_.running()) waiting.insert(*asker);
@@ -205,6 +211,7 @@ void ApplyScheduler::TellWhoWaits() {
     });
     waiting.merge(pushed_back_);
   }
+  if (is_read_replica && !waiting.empty()) calls_.KeepReadersUntil(now_ + kTimeToCatchUp);
   pushed_back_.clear();
   for (const ConnectionId each : waiting) tell_({each}, Refused{WhatIsSlow(each)});
 }

@@ -284,10 +284,7 @@ void SessionServer::OnRead(const Done& outcome) {
   if (observer_ != nullptr) observer_->OnRead(outcome);
   age_.OnOutcome(outcome);
   if (const auto* refused = std::get_if<ReadRefused>(&outcome)) {
-    // [M2] A read replica that lags only because its machine is busy sends nobody to the voters.
-    const bool is_only_busy =
-        IsReadReplica() && node_.replica().leader_hint() &&
-        detail::OwnMachine{node_.backlog().bytes}.HasEnoughWork(node_.replica().options());
+    const bool is_only_busy = now_ < keeps_readers_until_;
     return AnswerNotDone(
         PendingId(refused->id.value()),
         WhyRefused(is_only_busy ? Refusal::kOverloaded : refused->why, refused->leader_hint));

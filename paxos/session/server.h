@@ -152,9 +152,8 @@ class SessionServer final : private NodeEvents {
   [[nodiscard]] std::size_t pending() const { return requests_.size(); }
 
   // ---- internal, for an ApplyScheduler
-  [[nodiscard]] bool IsReadReplica() const {
-    return node_.replica().configurations().newest().IsReadReplica(self_);
-  }
+  // Until then, a read that cannot be confirmed is told to try again here, and not at the leader.
+  void KeepReadersUntil(Instant time) { keeps_readers_until_ = time; }
   [[nodiscard]] const RequestTable& requests() const { return requests_; }
   // Answers the keep-alives of a Renew that is not applied yet, and will find these alive [T1].
   void ConfirmRenewal(ProposalId id, CommandIndex index, const std::vector<SessionId>& alive) {
@@ -207,6 +206,7 @@ class SessionServer final : private NodeEvents {
   std::vector<Asker> held_back_;
   const std::size_t held_back_max_;
   std::vector<PendingId> early_reads_;  // confirmed while AwaitsOwnEntry
+  Instant keeps_readers_until_ = Instant::min();
   Instant now_{};
   CommandIndex applied_{};
   LogTime log_time_{};

@@ -396,9 +396,6 @@ void Caller::OnAccepted(ServerKind server) {
   if (is_instance_owed_ && (has_changes || has_held_questions()))
     return SendRequests({{kTieRequest, Question{Encode(paxos::detail::Ties{})}}});
   if (has_changes) EndChanges();  // [U1] no older server takes part in a cluster that has an id
-  // From here on questions leave at once. If they were passed on, they would run twice.
-  holds_questions_ = false;
-  held_.clear();
   is_link_up_ = true;
   calls_.OnConnected(link_, server);
 }

@@ -52,6 +52,8 @@ TEST_F(ServiceReplicaTest, M2_ReadsStayAtTheReplicaAndSeeEachWrite) {
 }
 
 TEST_F(ServiceReplicaTest, M2_QuestionsWaitAtABusyReplicaOrFail) {
+  options_.tuning.replica.election_timeout_min = std::chrono::seconds{1};  // for a busy machine
+  options_.tuning.replica.election_timeout_max = std::chrono::seconds{2};
   other_ = [](std::string_view /*who*/) { return "a voter"; };
   Found("abc");
   std::promise<void> release;
@@ -64,6 +66,10 @@ TEST_F(ServiceReplicaTest, M2_QuestionsWaitAtABusyReplicaOrFail) {
   const Future<std::string> impatient = second->Ask("who", std::chrono::seconds{3});
   const Future<std::string> patient = second->Ask("who");
   EXPECT_TRUE(Says(MessageOf(impatient.get()), "within 3000 ms. " + ClientAddress('d') + " says"));
+  for (const char name : {'b', 'c'}) services_.erase(name);
+  EXPECT_TRUE(Says(MessageOf(first->Ask("who", std::chrono::seconds{3}).get()),
+                   ClientAddress('d') + " says"));
+  Start('b');
   release.set_value();
   EXPECT_EQ(*running.get(), "d");
   EXPECT_EQ(*patient.get(), "d");
