@@ -177,7 +177,7 @@ class Host::Running {
                   std::size_t connections_max) {
     const net::detail::SharedPort::Options options{
         *net::ParseAddress(address), connections_max, kConnectionsPerGroup,
-        std::bind_front(options_.log, Severity::kWarning)};
+        std::bind_front(detail::WithoutExceptions(options_.log), Severity::kWarning)};
     return port.emplace(loop_.runtime(), options).Open();
   }
 

@@ -19,4 +19,14 @@ void LogToStderr(Severity severity, const std::string& line) {
                                  kSeverities.at(static_cast<std::size_t>(severity)), line.c_str()));
 }
 
+Log detail::WithoutExceptions(Log log) {
+  return [log = std::move(log)](Severity severity, const std::string& line) {
+    try {
+      log(severity, line);
+    } catch (...) {
+      // There is nowhere to report it.
+    }
+  };
+}
+
 }  // namespace paxos::service

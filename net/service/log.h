@@ -15,4 +15,9 @@ using Log = std::function<void(Severity severity, const std::string& line)>;
 // "2026-03-01T09:30:00.125Z warning: ..."
 void LogToStderr(Severity severity, const std::string& line);
 
+namespace detail {
+// For callers that have no service to end: a line at which `log` throws is dropped.
+Log WithoutExceptions(Log log);
+}  // namespace detail
+
 }  // namespace paxos::service

@@ -103,7 +103,7 @@ Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options, c
   const ClientOptions own{.servers = servers,
                           .tls = options.tls,
                           .timeout = options.call_timeout,
-                          .log = options.log,
+                          .log = detail::WithoutExceptions(options.log),
                           .io = options.io,
                           .on_session = options.on_session,
                           .near_port = service->server_->near_port()};

@@ -137,9 +137,9 @@ class ModeTest : public ServiceCluster, public testing::WithParamInterface<Mode>
   // Returns once the server's machine is in a question that lasts until Release.
   void Hold(char name) {
     const int before = held_;
-    askers_.push_back(*Client::Make(
-        {.servers = ClientAddress(name), .cluster = "tally", .timeout = 2 * kPatience}));
-    askers_.back()->AskLocal("hold", {}, [](const auto& /*answer*/) {});
+    const auto asker =
+        *Client::Make({.servers = ClientAddress(name), .cluster = "tally", .timeout = kPatience});
+    asker->AskLocal("hold", {}, [](const auto& /*answer*/) {});
     EXPECT_TRUE(Eventually([&] { return held_ > before; }));
   }
   void Release() {
@@ -160,7 +160,6 @@ class ModeTest : public ServiceCluster, public testing::WithParamInterface<Mode>
   bool is_released_ = false;
   std::map<char, IoThread> io_threads_;
   std::map<char, std::unique_ptr<Host>> hosts_;
-  std::vector<std::unique_ptr<Client>> askers_;
 };
 INSTANTIATE_TEST_SUITE_P(All, ModeTest,
                          testing::Values(Mode::kStandby, Mode::kInline, Mode::kIo, Mode::kHost),
@@ -189,6 +188,13 @@ TEST_P(ModeTest, ALogThatThrowsBesideABusyMachineEndsTheService) {
   EXPECT_TRUE(Eventually([this] { return log_throws_ > 0; }));
   Release();
   EXPECT_TRUE(Says(service.Wait().message(), "no ink"));
+}
+
+TEST_P(ModeTest, ALogThatThrowsForADroppedFutureAbortsNothing) {
+  Service& service = Begin("a");
+  is_log_broken_ = true;
+  static_cast<void>(service.Ask("throw"));
+  EXPECT_TRUE(Eventually([this] { return log_throws_ > 0; }));
 }
 
 TEST_P(ModeTest, CallbacksThatThrowAtTheEndAreAnErrorOfWait) {
