@@ -71,7 +71,7 @@ class ApplyScheduler final : private MachineOwner {
     auto work = [this, answer = std::move(answer)] {
       return answer(machine_, LevelsOfState(slice_.levels));
     };
-    if (!questions_.Add(now_, asker, bytes, std::move(work)))
+    if (!questions_.Add(calls_.time_of_input(), asker, bytes, std::move(work)))
       tell_(asker, RetryReason::kOverloaded);
   }
   void OnDisconnect(ConnectionId connection) { questions_.Drop(connection); }

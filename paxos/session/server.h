@@ -154,6 +154,7 @@ class SessionServer final : private NodeEvents {
   // ---- internal, for an ApplyScheduler
   // Until then, a read that cannot be confirmed is told to try again here, and not at the leader.
   void KeepReadersUntil(Instant time) { keeps_readers_until_ = time; }
+  [[nodiscard]] Instant time_of_input() const { return now_; }
   [[nodiscard]] const RequestTable& requests() const { return requests_; }
   // Answers the keep-alives of a Renew that is not applied yet, and will find these alive [T1].
   void ConfirmRenewal(ProposalId id, CommandIndex index, const std::vector<SessionId>& alive) {
