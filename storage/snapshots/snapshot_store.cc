@@ -69,10 +69,16 @@ Result<SnapshotInfo> SnapshotStore::Write(const SnapshotInfo& snapshot, FrozenSt
   auto writer = SnapshotWriter::Create(files_, PathOf(kSaving));
   if (!writer) return writer.error();
   (*writer)->LeaveRoomFor(snapshot);
+  // A look at the free space lists directories, and a state may come in pieces of a few bytes.
+  constexpr std::uint64_t kBytesBetweenLooks = 64 * 1024;
+  std::uint64_t next_look = 0;
   const Status written = state.WriteTo([&](std::string_view piece) {
     if (piece.empty()) return MayGrow();
     while (!piece.empty()) {
-      if (Status may = MayGrow(); !may.ok()) return may;
+      if (is_stopping_ || (*writer)->bytes() + piece.size() >= next_look) {
+        if (Status may = MayGrow(); !may.ok()) return may;
+        next_look = (*writer)->bytes() + kBytesBetweenLooks;
+      }
       if (Status s = (*writer)->Append(piece.substr(0, kPieceBytes)); !s.ok()) return s;
       piece.remove_prefix(std::min(piece.size(), kPieceBytes));
     }
