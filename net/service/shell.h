@@ -102,6 +102,8 @@ class Shell final : private NodeEvents, private net::TurnHandler {
   // ---- after Start
   // Logs turns that took too long, and with what. It takes the runtime's WhenSlow.
   void LogSlowTurns() { report_->LogSlowTurns(); }
+  // The loop has stopped, so the lack of turns is no hang.
+  void OnStopped() { hangs_.End(); }
   // While `why` returns something, that is why the server makes no progress.
   void WaitFor(std::function<std::string()> why) { why_it_waits_ = std::move(why); }
   // Whether or not the files have changed.

@@ -47,7 +47,10 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   // One attempt, whose outcome nobody is told.
   void HandOver(NodeId to);
   // The loop has stopped, perhaps during a slice.
-  void OnStopped() { lead_.ReportLoss(); }
+  void OnStopped() {
+    shell_.OnStopped();
+    lead_.ReportLoss();
+  }
   [[nodiscard]] Shell& shell() { return shell_; }
   [[nodiscard]] std::shared_ptr<detail::NearPort> near_port() const { return ports_.near(); }
 
