@@ -38,7 +38,8 @@ class DoubtRun final : private SmallWorld {
  private:
   void OnSend(const Envelope& envelope) override {
     const auto* prepare = std::get_if<Prepare>(&envelope.message);
-    if (prepare == nullptr || envelope.from != doubter_.id()) return;
+    if (prepare == nullptr || envelope.from != doubter_.id() || !doubter_.disk().IsInDoubt())
+      return;
     if (std::exchange(prepared_, prepare->ballot) == prepare->ballot) return;
     if (Leader() != nullptr) ++deposed_;
     if (is_crashing_) neighbour_.Crash(Death::kSocketsClosed);

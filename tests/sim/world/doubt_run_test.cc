@@ -13,4 +13,9 @@ TEST(DoubtRunTest, N2_ASlowNeighbourCostsOneElectionAndACrashingOneAFew) {
   EXPECT_GE(runs[4], 4);
 }
 
+// In this seed the node deposes the first leader by an ordinary campaign.
+TEST(DoubtRunTest, ACampaignBeforeTheDoubtIsNotCounted) {
+  EXPECT_LE(RunBesideDoubt(DrawSwarm(750021780, {})), 4);
+}
+
 }  // namespace paxos::sim::detail::doubt_run_test
