@@ -9,6 +9,7 @@
 #include "sim/world/forked_run.h"
 #include "sim/world/hash.h"
 #include "sim/world/outvoted_run.h"
+#include "sim/world/split_votes_run.h"
 
 namespace paxos::sim {
 namespace {
@@ -217,6 +218,8 @@ void LedgerWorkload::Conclude() {
   if (cluster_->swarm().classes.Has(FaultClass::kSnapshots)) detail::RunOutvoted(cluster_->swarm());
   if (cluster_->swarm().classes.Has(FaultClass::kDiskStall))
     detail::RunBesideDoubt(cluster_->swarm());
+  if (cluster_->swarm().classes.Has(FaultClass::kCrash))
+    detail::RunWithSplitVotes(cluster_->swarm());
 }
 
 }  // namespace paxos::sim

@@ -67,6 +67,7 @@ Cluster::Cluster(const Swarm& swarm, Workload& workload, Trace& trace)
   if (swarm_.classes.Has(FaultClass::kAim) && swarm_.has_timeouts) observers_.push_back(aim_.get());
   if (swarm_.classes.Has(FaultClass::kReadLeases)) observers_.push_back(&lease_judge_);
   if (swarm_.classes.Has(FaultClass::kUpgrade)) observers_.push_back(&raise_judge_);
+  if (swarm_.classes.Has(FaultClass::kRollback)) observers_.push_back(&recovery_judge_);
   if (swarm_.has_timeouts) observers_.push_back(&raise_delay_judge_);
   if (swarm_.strikes) strikes_.Restrict(*swarm_.strikes);
   const HostWorld world{queue_,   chance_, swarm_,    trace_, network_,

@@ -15,6 +15,7 @@
 #include "sim/judges/proposal_probes.h"
 #include "sim/judges/read_leases.h"
 #include "sim/judges/read_probes.h"
+#include "sim/judges/recoveries.h"
 #include "sim/judges/state_digests.h"
 #include "sim/judges/traffic.h"
 #include "sim/judges/upgrades.h"
@@ -190,6 +191,7 @@ class Cluster final : private NetworkEvents,
   ReadLeaseJudge lease_judge_;
   RaiseJudge raise_judge_;
   RaiseDelayJudge raise_delay_judge_{*this};
+  detail::RecoveryJudge recovery_judge_{hosts_, members()};
   std::unique_ptr<Operator> operator_;
   std::unique_ptr<MachineAudit> audit_;
   std::vector<Observer*> observers_;
