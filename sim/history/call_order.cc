@@ -14,6 +14,14 @@
 namespace paxos::sim {
 namespace {
 
+// [U1] A history does not say at which level a question was answered.
+bool MayAnswer(const ServiceMachine& machine, const Exchange& question) {
+  if (machine.Answer(question.asked) == question.told) return true;
+  for (Levels at; at.machine < machine.UnderstoodLevel(); ++at.machine)
+    if (machine.AnswerAtLevels(at, question.asked) == question.told) return true;
+  return false;
+}
+
 class CommandsAsCalls final : public ServiceMachine {
  public:
   explicit CommandsAsCalls(std::unique_ptr<StateMachine> machine) : machine_(std::move(machine)) {}
@@ -83,7 +91,7 @@ class CallSearch {
     if (const Status status = machine->Restore(state.snapshot); !status.ok()) {
       doubt_ = "Restore refuses a snapshot: " + status.ToString();
     } else if (!IsCall(exchange)) {
-      if (machine->Answer(exchange.asked) == exchange.told) next.push_back(state);
+      if (MayAnswer(*machine, exchange)) next.push_back(state);
     } else if (Fits(*machine, exchange, state.calls + 1)) {
       next.push_back({machine->Snapshot(), state.calls + 1});
     }

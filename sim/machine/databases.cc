@@ -88,8 +88,15 @@ class Databases::Machine final : public ServiceMachine, private DiskState {
     return Fails(1000, MachineMark::kDatabaseFails) ? CallOutcome{"wrong"} : outcome;
   }
   [[nodiscard]] std::string Answer(std::string_view question) const override {
-    if (has_failed() || Fails(500, MachineMark::kDatabaseFails)) return "wrong";
     return real_->Answer(question);
+  }
+  [[nodiscard]] std::string AnswerAtLevels(const Levels& levels,
+                                           std::string_view question) const override {
+    if (has_failed() || Fails(500, MachineMark::kDatabaseFails)) return "wrong";
+    return real_->AnswerAtLevels(levels, question);
+  }
+  [[nodiscard]] bool NeedsUsers(const Levels& levels) const override {
+    return real_->NeedsUsers(levels);
   }
   std::vector<LateReply> OnCancel(const CallContext& context, std::uint64_t target) override {
     return real_->OnCancel(context, target);
@@ -152,6 +159,7 @@ class Databases::Machine final : public ServiceMachine, private DiskState {
     Expect("failure", database_.failure());
     return failure_;
   }
+  [[nodiscard]] std::uint32_t MigratedLevel() const override { return database_.MigratedLevel(); }
   std::unique_ptr<FrozenState> FreezeCommitted() override {
     all_.plain_.Hit(MachineMark::kStateWrittenOnDemand);
     return database_.FreezeCommitted();
@@ -328,7 +336,7 @@ void Databases::OnApply(NodeId node, const ApplyContext& context, const Applied&
 void Databases::OnTurnEnd(NodeId id, const Node& node) {
   OfNode& own = nodes_[id];
   own.has_started = true;
-  PAXOS_CHECK("K3", !own.machine->has_failed() || node.failed(), id);
+  PAXOS_CHECK("K3", !own.machine->has_failed() || node.failed() || node.IsMachineLent(), id);
   const bool is_behind = node.status().applied < node.replica().learner().delivered();
   if (is_behind && !node.failed()) plain_.Hit(MachineMark::kMachinePaused);
 }

@@ -24,7 +24,7 @@ MachineJudge::Ticket MachineJudge::OnAsked(ClientId client, Exchange::Kind kind,
                                            std::string payload) {
   const Ticket ticket = fates_.size();
   fates_.emplace_back();
-  if (kind == Exchange::Kind::kQuestion) answers_[ticket] = {AnswerTo(payload)};
+  if (kind == Exchange::Kind::kQuestion) answers_[ticket] = AnswersTo(payload);
   history_->exchanges.push_back({kind, client.value(), std::move(payload), cluster_->now()});
   return ticket;
 }
@@ -71,6 +71,7 @@ void MachineJudge::OnApply(NodeId /*node*/, const ApplyContext& context,
                            const Applied& /*applied*/) {
   if (context.index <= applied_) return;
   applied_ = context.index;
+  levels_ = context.levels;
   const Command& command = cluster_->invariants().log().Find(context.index).command();
   const bool watches_state = history_ != &own_history_ && history_->beyond_calls.empty();
   const std::string state = watches_state ? machine_.Snapshot() : "";
@@ -87,7 +88,8 @@ void MachineJudge::OnApply(NodeId /*node*/, const ApplyContext& context,
   }
   for (const SessionReply& late : applied.session_replies) OnLateReply(late);
   for (auto& [question, possible] : answers_)
-    possible.insert(AnswerTo(history_->exchanges[question].asked));
+    possible.merge(AnswersTo(history_->exchanges[question].asked));
+  JudgeRenewalsAhead();
 }
 
 void MachineJudge::OnCallMade(const MadeCall& call) {
@@ -115,6 +117,10 @@ void MachineJudge::OnOtherCommand(const std::string& command, const Applied& app
       Hit(MachineMark::kCallRepeated);
   } else if (std::holds_alternative<Tick>(decoded)) {
     if (applied.reply != EncodeResult(SessionsEnded{})) Hit(MachineMark::kSessionExpired);
+  } else if (std::holds_alternative<RenewSessions>(decoded)) {
+    const SessionResult result = *Decode<SessionResult>(applied.reply.value());
+    for (const SessionId id : std::get<SessionsRenewed>(result).alive)
+      renewals_.emplace(applied_, id);
   }
   JudgeExpiries(applied);
 }
@@ -133,6 +139,20 @@ void MachineJudge::JudgeExpiries(const Applied& applied) {
                 [this](SessionId id) { return !table_.IsAlive(id) || machine().IsRevoked(id); });
 }
 
+void MachineJudge::OnToldAhead(CommandIndex index, const SessionResult& result) {
+  PAXOS_CHECK("T1", std::holds_alternative<SessionsRenewed>(result), index, result);
+  Hit(MachineMark::kRenewedAhead);
+  for (const SessionId id : std::get<SessionsRenewed>(result).alive) told_ahead_.emplace(index, id);
+  JudgeRenewalsAhead();
+}
+
+void MachineJudge::JudgeRenewalsAhead() {
+  while (!told_ahead_.empty() && told_ahead_.begin()->first <= applied_) {
+    const auto told = told_ahead_.extract(told_ahead_.begin()).value();
+    PAXOS_CHECK("T1", renewals_.contains(told), told.first, told.second);
+  }
+}
+
 void MachineJudge::OnLateReply(const SessionReply& late) {
   const SessionResult result = *Decode<SessionResult>(late.reply);
   const auto* answered = std::get_if<CallAnswered>(&result);
@@ -149,9 +169,13 @@ void MachineJudge::KeepReply(Ticket call, const std::string& reply) {
 
 // ---- the user's mistakes --------------------------------------------------------------------
 
-std::string MachineJudge::AnswerTo(const std::string& question) const {
+// [U1] A server's log may be at a higher level than its state. SliceJudge checks which one it uses.
+std::set<std::string> MachineJudge::AnswersTo(const std::string& question) const {
   try {
-    return machine_.machine().Answer(question);
+    std::set<std::string> answers;
+    for (Levels at = levels_; at.machine <= std::max(test_.level, levels_.machine); ++at.machine)
+      answers.insert(machine().AnswerAtLevels(at, question));
+    return answers;
   } catch (...) {
     throw ViolationOf(
         {Mistake::kThrows, EvidenceLine("the question", words_.Of(Payload::kQuestion, question)) +

@@ -4,6 +4,7 @@
 // INV-7 each call that is applied was sent by a client. INV-11 it is applied once, its client is
 // told the reply of that one time, and a call that was withdrawn has none. INV-20 the answer to a
 // question is that of a state between its asking and its answer. CHECK the user's own rules.
+// T1 a renewal that a server confirms before it is applied finds its session alive.
 #pragma once
 
 #include <cstdint>
@@ -45,6 +46,10 @@ class MachineJudge final : public Observer {
   // The client has died, or was told that the outcome is unknown.
   void OnGivenUp(Ticket ticket);
 
+  // A server has told a client the result of a command that it has not applied yet.
+  void OnToldAhead(CommandIndex index, const SessionResult& result);
+
+  [[nodiscard]] const Invariants& chosen() const { return cluster_->invariants(); }
   [[nodiscard]] const detail::EventJudge& events() const { return events_; }
   // The last command whose reply a client has.
   [[nodiscard]] CommandIndex acknowledged() const { return acknowledged_; }
@@ -74,11 +79,12 @@ class MachineJudge final : public Observer {
   void OnCallMade(const MadeCall& call);
   void OnOtherCommand(const std::string& command, const Applied& applied);
   void JudgeExpiries(const Applied& applied);
+  void JudgeRenewalsAhead();
   void OnLateReply(const SessionReply& late);
   void KeepReply(Ticket call, const std::string& reply);
   void JudgeAnswer(Ticket question, const std::string& told);
   void TryDamaged(const MadeCall& call) const;
-  [[nodiscard]] std::string AnswerTo(const std::string& question) const;
+  [[nodiscard]] std::set<std::string> AnswersTo(const std::string& question) const;
   [[nodiscard]] std::string EvidenceOfBreach() const;
   [[nodiscard]] std::string TextOfCall(const MadeCall& call) const;
 
@@ -96,6 +102,9 @@ class MachineJudge final : public Observer {
   std::map<CallKey, Ticket> tickets_;
   std::map<Ticket, std::set<std::string>> answers_;  // that each open question may get
   std::set<SessionId> renewed_;                      // while nothing went wrong
+  std::set<std::pair<CommandIndex, SessionId>> renewals_;
+  std::set<std::pair<CommandIndex, SessionId>> told_ahead_;  // and not judged yet
+  Levels levels_;                                            // of the last command
   Totals totals_;
   MarkSet marks_;
 };

@@ -28,9 +28,11 @@ enum class MachineMark : std::uint8_t {
   kCheckpointFails,
   kSwitchFails,
   kDamagedDatabase,
+  kLevelRisesInSlice,
+  kRenewedAhead,
 };
 
-inline constexpr std::array<NamedMark<MachineMark>, 19> kMachineMarks = {{
+inline constexpr std::array<NamedMark<MachineMark>, 21> kMachineMarks = {{
     {MachineMark::kCallRepeated, {"call-repeated", "a call stands in the log twice"}},
     {MachineMark::kCallWaits, {"call-waits", "Apply leaves a call without a reply"}},
     {MachineMark::kLateReply, {"late-reply", "the machine answers a call that has waited"}},
@@ -62,6 +64,11 @@ inline constexpr std::array<NamedMark<MachineMark>, 19> kMachineMarks = {{
      {"switch-fails", "a process ends right before or after it switches to a loaded database"}},
     {MachineMark::kDamagedDatabase,
      {"damaged-database", "a database finds a flipped bit in its file, and is replaced (K4)"}},
+    // ---- slices
+    {MachineMark::kLevelRisesInSlice,
+     {"level-rises-in-slice", "one slice applies commands of two levels (U1)"}},
+    {MachineMark::kRenewedAhead,
+     {"renewed-ahead", "a keep-alive is confirmed before its Renew is applied (T1)"}},
 }};
 static_assert(IsInOrder(kMachineMarks));
 

@@ -6,36 +6,31 @@
 namespace paxos::sim {
 
 MachineServer::MachineServer(const Seams& seams, const SessionServerOptions& options,
-                             std::unique_ptr<ServiceMachine> machine, MachineDrawing& drawing)
+                             std::unique_ptr<ServiceMachine> machine, MachineDrawing& drawing,
+                             const detail::Slicing& slicing)
     : self_(seams.options.self),
       send_(seams.send),
       drawing_(drawing),
       machine_(std::move(machine)),
-      server_(options, *machine_, seams.storage, seams.transport, *this, &seams.observer),
-      apply_(server_, *machine_, options.machine_stall_max,
+      plain_(slicing.plain),
+      server_(options, guarded_, seams.storage, seams.transport, *this, &seams.observer),
+      apply_(server_, guarded_, slices_, options, slicing,
              std::bind_front(&MachineServer::Tell, this)),
       subscriptions_(
-          server_, apply_, options.requests,
+          server_, apply_.real(), options.requests,
           [this](const Asker& to, SessionAnswer answer) { Tell(to, std::move(answer)); },
           [](ConnectionId /*connection*/) { return true; }) {
-  gate_.LookUpBy(apply_);
-  apply_.RunOn([this](const std::function<void()>& slice, const std::function<void()>& then) {
-    slice_ = [slice, then] {
-      slice();
-      then();
-    };
-    if (pace_ != nullptr) loan_end_ = now_ + pace_->BeginLoan();
-  });
+  gate_.LookUpBy(apply_.real());
 }
 
 Status MachineServer::Start(Instant now) {
   Status started = server_.Start(now);
-  apply_.Start([this](Instant /*begun*/) { return pace_ != nullptr && pace_->IsLoanUsedUp(); });
+  apply_.Start();
   return started;
 }
 
 bool MachineServer::LendMachine(detail::SlowMachine& pace) {
-  pace_ = &pace;
+  apply_.PaceBy(pace);
   pace.OnLending();
   return true;
 }
@@ -55,6 +50,8 @@ void MachineServer::OnBytes(Instant now, SocketId from, std::string_view bytes) 
     return gate_.OnTies(asker.connection, std::get<Question>(request.body).payload);
   const std::optional<SessionId> session = paxos::detail::SessionNamedIn(request.body);
   if (!session || gate_.Admits(asker.connection, {*session})) return Serve(asker, request.body);
+  if (server_.IsLeading() && !apply_.Admit(asker.connection, bytes.size()))
+    return OnAnswer(asker, RetryReason::kOverloaded);
   using GateFinding = paxos::detail::SessionGate::Finding;
   gate_.Examine(
       now, asker, {*session}, [this, request, session](const Asker& to, GateFinding finding) {
@@ -72,6 +69,12 @@ void MachineServer::Serve(const Asker& asker, const SessionRequestBody& request)
   std::visit([&](const auto& body) { On(now_, asker, body); }, request);
 }
 
+// Clients have no certificates, so no call names a user.
+void MachineServer::On(Instant now, const Asker& asker, const SessionCall& call) {
+  if (!apply_.real().NeedsUsers().has_value()) return OnAnswer(asker, RetryReason::kOverloaded);
+  server_.Submit(now, asker, call);
+}
+
 void MachineServer::On(Instant now, const Asker& asker, const KeepAlive& keep_alive) {
   server_.OnKeepAlive(now, asker, keep_alive.session);
 }
@@ -79,12 +82,9 @@ void MachineServer::On(Instant now, const Asker& asker, const KeepAlive& keep_al
 void MachineServer::On(Instant now, const Asker& asker, const Question& question) {
   if (std::optional<ReadEmitted> read = detail::EventsAskedBy(question))
     return subscriptions_.OnRequest(now, asker, *std::move(read));
-  server_.Read(now, asker, [this, question](const Asker& to) {
-    apply_.Ask(to, question.payload.size(),
-               [question](ServiceMachine& machine, const Levels& /*levels*/) {
-                 return QuestionAnswered{machine.Answer(question.payload)};
-               });
-  });
+  if (!apply_.AdmitQuestion(asker.connection, question.payload))
+    return OnAnswer(asker, RetryReason::kOverloaded);
+  server_.Read(now, asker, [this, question](const Asker& to) { apply_.Ask(to, question.payload); });
 }
 
 void MachineServer::Tell(const Asker& to, SessionAnswer answer) {
@@ -92,31 +92,23 @@ void MachineServer::Tell(const Asker& to, SessionAnswer answer) {
 }
 
 void MachineServer::OnAnswer(const Asker& asker, ServerAnswer answer) {
+  if (std::holds_alternative<RetryReason>(answer)) apply_.real().OnPushedBack(asker.connection);
+  const auto* result = std::get_if<EncodedResult>(&answer);
+  if (result != nullptr && result->index > server_.applied() && plain_ != nullptr)
+    plain_->OnToldAhead(result->index, *Decode<SessionResult>(result->result));
   responses_.emplace_back(asker.connection, EncodeResponse(asker.request, answer));
 }
 
 Instant MachineServer::next_wakeup() const {
-  return std::min(
-      {server_.next_wakeup(), subscriptions_.next_wakeup(), loan_end_, apply_.next_wakeup()});
-}
-
-bool MachineServer::RunSliceIfDue() {
-  if (!slice_ || (pace_ != nullptr && !pace_->IsLoanDue())) return false;
-  std::exchange(slice_, {})();
-  loan_end_ = kNever;
-  return true;
+  return std::min({server_.next_wakeup(), subscriptions_.next_wakeup(), apply_.next_wakeup()});
 }
 
 void MachineServer::Drain(Instant now) {
   now_ = now;
-  RunSliceIfDue();
-  loan_end_ = std::max<Instant>(loan_end_, now + microseconds{50});  // its clock may be fast
-  do {
-    apply_.Drain(now);
+  apply_.Turn(now, [this] {
     gate_.TellOfNewInstance();
-    subscriptions_.EndTurn(now);
-    apply_.EndTurn();
-  } while (RunSliceIfDue());
+    subscriptions_.EndTurn(now_);
+  });
   for (auto& [connection, bytes] : std::exchange(responses_, {})) {
     const SocketId to{connection.value()};
     drawing_.OnResponseSent(self_, to, bytes);

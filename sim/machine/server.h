@@ -9,11 +9,12 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/session/apply_scheduler.h"
 #include "paxos/session/gate.h"
 #include "paxos/session/server.h"
 #include "paxos/session/subscriptions.h"
 #include "sim/machine/drawing.h"
+#include "sim/machine/guarded_machine.h"
+#include "sim/machine/judged_scheduler.h"
 #include "sim/program.h"
 
 namespace paxos::sim {
@@ -22,7 +23,8 @@ class MachineServer final : public Program, private SessionServerEvents {
  public:
   // `drawing` must outlive it.
   MachineServer(const Seams& seams, const SessionServerOptions& options,
-                std::unique_ptr<ServiceMachine> machine, MachineDrawing& drawing);
+                std::unique_ptr<ServiceMachine> machine, MachineDrawing& drawing,
+                const detail::Slicing& slicing = {});
 
   [[nodiscard]] Node& node() override { return server_.node(); }
   [[nodiscard]] const Node& node() const override { return server_.node(); }
@@ -32,7 +34,7 @@ class MachineServer final : public Program, private SessionServerEvents {
   [[nodiscard]] Instant next_wakeup() const override;
   bool LendMachine(detail::SlowMachine& pace) override;
   [[nodiscard]] std::string Snapshot() const override {
-    return shows_state_ ? table_.Snapshot() : "";
+    return shows_state_ ? slices_.SnapshotOf(table_) : "";
   }
   // For a machine whose equal states may give different snapshots.
   void HideState() { shows_state_ = false; }
@@ -41,8 +43,10 @@ class MachineServer final : public Program, private SessionServerEvents {
   void OnBytes(Instant now, SocketId from, std::string_view bytes) override;
   void OnClosed(SocketId socket) override;
 
+  // Internal.
+  [[nodiscard]] detail::JudgedScheduler& scheduler() { return apply_; }
+
  private:
-  bool RunSliceIfDue();
   void OnAnswer(const Asker& asker, ServerAnswer answer) override;
   void Serve(const Asker& asker, const SessionRequestBody& request);
   void Tell(const Asker& to, SessionAnswer answer);
@@ -50,6 +54,7 @@ class MachineServer final : public Program, private SessionServerEvents {
   void On(Instant now, const Asker& asker, const Command& command) {
     server_.Submit(now, asker, command);
   }
+  void On(Instant now, const Asker& asker, const SessionCall& call);
   void On(Instant now, const Asker& asker, const KeepAlive& keep_alive);
   void On(Instant now, const Asker& asker, const Question& question);
 
@@ -57,15 +62,15 @@ class MachineServer final : public Program, private SessionServerEvents {
   std::function<void(SocketId, std::string)> send_;
   MachineDrawing& drawing_;
   std::unique_ptr<ServiceMachine> machine_;
+  MachineJudge* plain_;
+  detail::SliceJudge slices_{self_, *machine_, plain_};
+  detail::GuardedMachine guarded_{*machine_, slices_};
   SessionServer server_;
-  paxos::detail::ApplyScheduler apply_;
+  detail::JudgedScheduler apply_;
   paxos::detail::SessionGate gate_{server_, *this};
   Instant now_{};
   paxos::detail::Subscriptions subscriptions_;
   const SessionTable& table_ = server_.sessions();  // judges may look while it is lent
-  std::function<void()> slice_;  // that has begun, and does its work when it is due
-  detail::SlowMachine* pace_ = nullptr;
-  Instant loan_end_ = kNever;
   bool shows_state_ = true;
   std::vector<std::pair<ConnectionId, std::string>> responses_;  // of this turn
 };

@@ -108,7 +108,16 @@ SessionServerOptions MachineServerOptions(const Swarm& swarm) {
     options.client_addresses[NodeId{i}] = EndpointOf(NodeId{i});
   Random random = Chance(swarm.seed).Of(Subject::kWorkload, 4);
   options.sessions.event_bytes_max = LogUniform(random, 50, 5000);
+  if (swarm.classes.Has(FaultClass::kHandover))
+    options.machine_stall_max = LogUniform(random, milliseconds{500}, seconds{5});
   return options;
+}
+
+// Each life of a process draws its own.
+detail::Slicing DrawSlicing(Random& random) {
+  using enum detail::SliceMode;
+  if (random.Chance(1, 5)) return {.mode = kInline};
+  return {.mode = random.Chance(1, 2) ? kWorksAtStart : kWorksAtEnd};
 }
 
 // Its machines are ready for use, also those on disk.
@@ -126,7 +135,8 @@ MachineWorkload::MachineWorkload(MachineTest<> test, const Swarm& swarm)
       load_(DrawMachineLoad(swarm, client_count_)),
       server_(MachineServerOptions(swarm)),
       judge_(test_, server_.sessions),
-      drawing_(test_) {
+      drawing_(test_),
+      is_slow_(swarm.classes.Has(FaultClass::kSlowMachine)) {
   if (test.make()->disk_state() != nullptr)
     databases_.emplace(std::move(test.make), swarm, judge_, test_.compares_snapshots);
   test_.draw_call = Blamed("draw_call", test_.draw_call);
@@ -136,8 +146,16 @@ MachineWorkload::MachineWorkload(MachineTest<> test, const Swarm& swarm)
 std::unique_ptr<Program> MachineWorkload::Start(const Seams& seams) {
   server_.replica = seams.options;
   if (databases_) databases_->Tune(server_.replica);
+  Random random(seams.options.life);
+  detail::Slicing slicing = DrawSlicing(random);
+  slicing.plain = &judge_;
+  if (is_slow_) {
+    slicing.question_ballast = random.Below(5) << 20;
+    slicing.reads_per_turn = LogUniform(random, 1, 16);
+  }
   auto server = std::make_unique<MachineServer>(
-      seams, server_, databases_ ? databases_->Start(seams.options.self) : test_.make(), drawing_);
+      seams, server_, databases_ ? databases_->Start(seams.options.self) : test_.make(), drawing_,
+      slicing);
   if (!test_.compares_snapshots && !databases_) server->HideState();
   return server;
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -35,6 +36,11 @@ class MachineWorkload final : public WorkloadWithClients {
   void OnHeal() override;
   [[nodiscard]] Duration SettleTime() const override;
   [[nodiscard]] std::string WhyNotSettled() const override;
+  // A further run, which follows if this one has settled.
+  void ConcludeWith(std::function<void()> run) { sequel_ = std::move(run); }
+  void Conclude() override {
+    if (sequel_) sequel_();
+  }
 
   [[nodiscard]] std::vector<std::uint64_t> figures() const override;
   [[nodiscard]] MarkSet marks() const override { return judge_.marks(); }
@@ -52,6 +58,8 @@ class MachineWorkload final : public WorkloadWithClients {
   std::optional<detail::Databases> databases_;
   MachineDrawing drawing_;
   std::deque<MachineClient> clients_;
+  bool is_slow_;
+  std::function<void()> sequel_;
 };
 
 // For tools/command_line.h and tools/run.h. WithoutClass gives such a test.

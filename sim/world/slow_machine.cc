@@ -34,6 +34,11 @@ Duration SlowMachine::BeginLoan() {
   return loan_end_ - now;
 }
 
+void SlowMachine::BeginInlineSlice() {
+  work_left_ = random_.Between(1, work_max_);
+  rest_end_ = std::min<Time>(queue_.now() + DrawRest(0), calm_from_);
+}
+
 void SlowMachine::OnApplied(NodeId node) {
   PAXOS_CHECK("INV-23", is_lending_ ? IsLoanDue() : may_apply_,
               Verbatim{"a command is applied outside a slice"}, node);

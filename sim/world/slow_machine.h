@@ -5,7 +5,7 @@
 // cause no election (quiet_world.h). Rests are short there, since clients' waits are judged too.
 //
 // A program may instead lend its machine to a worker. A slice then lasts as long as a rest, or for
-// seconds, also in a quiet world. Its work is done at the end.
+// seconds, also in a quiet world.
 #pragma once
 
 #include <algorithm>
@@ -32,6 +32,8 @@ class SlowMachine {
   [[nodiscard]] bool is_lending() const { return is_lending_; }
   // Returns how long the slice takes.
   Duration BeginLoan();
+  // A slice inside the turn, which delays the next timer a little.
+  void BeginInlineSlice();
   [[nodiscard]] bool IsLoanDue() const { return queue_.now() >= loan_end_; }
   bool IsLoanUsedUp() { return work_left_-- == 0; }
 
