@@ -25,7 +25,7 @@ struct Mark {
 // Which marks a run has hit, by their place in some table.
 class MarkSet {
  public:
-  static constexpr std::size_t kMarksMax = 256;
+  static constexpr std::size_t kMarksMax = 320;
 
   void Hit(std::size_t mark) { words_[mark / 64] |= BitOf(mark); }
   [[nodiscard]] bool Has(std::size_t mark) const { return (words_[mark / 64] & BitOf(mark)) != 0; }

@@ -247,7 +247,7 @@ WorkloadKind DoorKind() {
   kind.make = [](const Swarm& swarm) {
     return std::make_unique<LockWorld>(swarm, DrawLockSwarmForDoors(swarm));
   };
-  kind.percent = 30;
+  kind.percent = 22;
   kind.figures = {{"requests", "requests at doors"},
                   {"beliefs", "times to trust", 50},
                   {"grants", "grants", 20}};

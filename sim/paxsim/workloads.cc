@@ -2,6 +2,7 @@
 
 #include "sim/ledger.h"
 #include "sim/locks/world.h"
+#include "sim/paxsim/service.h"
 
 namespace paxos::sim {
 namespace {
@@ -20,7 +21,7 @@ WorkloadKind LedgerKind() {
   kind.make = [](const Swarm& swarm) {
     return std::make_unique<LedgerWorkload>(LedgerOptionsOf(swarm));
   };
-  kind.percent = 25;  // which takes a twelfth of the time; why: docs/internals/simulator.md
+  kind.percent = 20;  // which takes little of the time; why: docs/internals/simulator.md
   kind.figures = {{"reads", "reads"}, {"stale_reads", "stale reads"}};
   return kind;
 }
@@ -28,7 +29,7 @@ WorkloadKind LedgerKind() {
 }  // namespace
 
 const Workloads& PaxsimWorkloads() {
-  static const Workloads workloads("paxsim", {LockKind(), LedgerKind(), DoorKind()});
+  static const Workloads workloads("paxsim", {LockKind(), LedgerKind(), DoorKind(), ServiceKind()});
   return workloads;
 }
 

@@ -26,7 +26,7 @@ std::string OutputOf(const std::string& command) {
 }
 
 TEST(FreshProcessTest, ASeedIsTheSameRunThere) {
-  for (const std::uint64_t seed : {11U, 12U, 19U}) {  // 19 runs the ledger
+  for (const std::uint64_t seed : {11U, 12U, 19U}) {
     const std::string here =
         SummaryText(PaxsimWorkloads(), RunRecipe(PaxsimWorkloads(), RecipeOf(seed)));
     const std::string there = OutputOf(PAXSIM_WORD " run --seed " + std::to_string(seed));

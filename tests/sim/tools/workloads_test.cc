@@ -24,12 +24,14 @@ std::uint64_t FirstSeedOf(const std::string& workload) {
   return seed;
 }
 
-TEST(ShareTest, BothWorkloadsGetAFairPartOfTheSeeds) {
-  int ledgers = 0;
-  for (std::uint64_t seed = 1; seed <= 1'000; ++seed)
-    ledgers += PaxsimWorkloads().NameOf(Both(seed)) == "ledger" ? 1 : 0;
-  EXPECT_GE(ledgers, 200);
-  EXPECT_LE(ledgers, 300);
+TEST(ShareTest, EachWorkloadGetsAFairPartOfTheSeeds) {
+  for (const char* workload : {"locks", "ledger", "doors", "service"}) {
+    int seeds = 0;
+    for (std::uint64_t seed = 1; seed <= 1'000; ++seed)
+      seeds += PaxsimWorkloads().NameOf(Both(seed)) == workload ? 1 : 0;
+    EXPECT_GE(seeds, 170) << workload;
+    EXPECT_LE(seeds, 370) << workload;
+  }
 }
 
 TEST(ShareTest, AWorkloadThatIsGivenIsKept) {
@@ -39,7 +41,7 @@ TEST(ShareTest, AWorkloadThatIsGivenIsKept) {
 }
 
 TEST(ShareTest, ASeedIsTheSameRunAmongManyAndAlone) {
-  for (const char* workload : {"locks", "ledger", "doors"}) {
+  for (const char* workload : {"locks", "ledger", "doors", "service"}) {
     Recipe recipe = Both(FirstSeedOf(workload));
     recipe.noise = seconds{5};
     const SeedResult alone = RunRecipe(PaxsimWorkloads(), recipe);
