@@ -43,9 +43,9 @@ const layering::Files& SimulatedFiles() {
   static const layering::Files files =
       layering::PureLockService()
           .And({"paxos/.*", "sim/.*"})
-          .Except({"paxos/typed/call_archive\\..*", "paxos/typed/state_archive\\..*",
-                   "paxos/typed/standard_types\\.h", "sim/paxsim/.*", "sim/tools/.*",
-                   "sim/machine/folders\\..*"});
+          .Except({"paxos/threads\\.h", "paxos/typed/call_archive\\..*",
+                   "paxos/typed/state_archive\\..*", "paxos/typed/standard_types\\.h",
+                   "sim/paxsim/.*", "sim/tools/.*", "sim/machine/folders\\..*"});
   return files;
 }
 
