@@ -3,6 +3,7 @@
 
 #include <stdexcept>
 
+#include "paxos/session/subscriptions.h"
 #include "tests/paxos/session/lone_server.h"
 
 namespace paxos::apply_scheduler_test {
@@ -136,6 +137,7 @@ TEST_F(ApplySchedulerTest, DropsTheQuestionsOfAClientThatHasLeft) {
 TEST_F(ApplySchedulerTest, BoundsAConnectionsQuestionsAndGivesTheRoomBack) {
   constexpr std::size_t kLarge = 8 << 20;
   for (int round = 0; round < 20; ++round) {
+    Question(kAnn, 'a');
     EXPECT_FALSE(answers.contains(Question(kAnn, 'a', kLarge)));
     EXPECT_TRUE(answers.contains(Question(kAnn, 'a')));
     Settle();
@@ -176,7 +178,10 @@ TEST_F(ApplySchedulerTest, T1_RenewsASessionForLongerThanItsTtlDuringOneSlice) {
 }
 
 TEST_F(ApplySchedulerTest, T1_ConfirmsNoRenewalAfterAClose) {
+  BeginQuestion(kBob);
   Ask(kAnn, CloseSession{session});
+  EXPECT_FALSE(IsRenewedAhead());
+  Finish(1);  // the Close waits for the next slice too
   EXPECT_FALSE(IsRenewedAhead());
   FinishAll();
   BeginQuestion(kBob);
@@ -198,6 +203,32 @@ TEST_F(ApplySchedulerTest, T1_ConfirmsNoRenewalOfAMachineThatMayRevoke) {
   machine->may_revoke = true;
   BeginQuestion(kBob);
   EXPECT_FALSE(IsRenewedAhead());
+}
+
+TEST_F(ApplySchedulerTest, T1_ConfirmsRenewalsBetweenTheShortSlicesOfALongBacklog) {
+  apply->RunOn({});  // and no slice gets anything done
+  Work();
+  EXPECT_TRUE(IsRenewedAhead());
+  EXPECT_EQ(machine->applied(), 0U);
+}
+
+TEST_F(ApplySchedulerTest, E1_ANodeThatFailsDuringASliceSendsNoPage) {
+  std::vector<SessionAnswer> told;
+  detail::Subscriptions subscriptions(
+      *server, *apply, {},
+      [&](const Asker& /*to*/, const SessionAnswer& answer) { told.push_back(answer); },
+      [](ConnectionId /*connection*/) { return true; });
+  ReadEmitted read{.is_from_now = true};
+  read.wait = 1s;
+  subscriptions.OnRequest(now, {kBob, ++last_request}, read);
+  Pass(100ms);
+  Work();
+  Pass(2s);
+  server->node().OnWriteFailed({ErrorCode::kIo, "gone"});
+  FinishAll();
+  subscriptions.EndTurn(now);
+  ASSERT_EQ(told.size(), 2U);
+  EXPECT_TRUE(std::holds_alternative<NotLeader>(told.back()));
 }
 
 }  // namespace
