@@ -21,14 +21,25 @@ exports.cases = {
       getSelection().selectAllChildren(note);
     });
     await page.getByRole('link', {name: 'shard/last'}).evaluate((link) => link.focus());
-    const place = () => page.evaluate(() => [scrollY, document.activeElement.textContent, String(getSelection())]);
-    const before = await place();
-    assert.deepEqual([before[0] > 0, ...before.slice(1)], [true, 'shard/last', 'rebalancer']);
+    // When the verdict above grows, the browser changes scrollY by whole pixels to keep the list in its place.
+    const place = () => page.evaluate(() => [document.getElementById('locks').getBoundingClientRect().top,
+      document.activeElement.textContent, String(getSelection())]);
+    const [first] = await place();
+    const isUndisturbed = async () => {
+      const [top, ...inUse] = await place();
+      assert.ok(top < 0 && Math.abs(top - first) <= 2, `the list has moved from ${first} to ${top}`);
+      assert.deepEqual(inUse, ['shard/last', 'rebalancer']);
+    };
+    await isUndisturbed();
     await api.release('shard/last', token);
     await api.queueFor('shard/30', 'moves it to the top');
     await tab.sees('#locks tbody tr:first-child', 'shard/30');
     await tab.sees('tr[data-gone]', 'shard/last');
-    assert.deepEqual(await place(), before);
+    await isUndisturbed();
+    tab.tolerate(/ERR_FAILED/);
+    await page.route('**/api/v1/cluster*', (route) => route.abort());
+    await tab.sees('#findings', 'has lost its server');
+    await isUndisturbed();
   },
 
   async 'the activity is live, and holds new events back while it is read'({tab, page, api}) {
