@@ -1,5 +1,6 @@
 #include "bench/embedded_bench/member.h"
 
+#include <deque>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -34,7 +35,8 @@ class TallyMachine final : public paxos::StateMachine {
   Tally& tally_;
 };
 
-// A lane has one proposal in flight. Its ids are its number plus multiples of the number of lanes.
+// A lane has one proposal or read in flight. Its ids are its number plus multiples of the number of
+// lanes.
 class EmbeddedMember final : private paxos::NodeEvents {
  public:
   EmbeddedMember(paxos::net::Runtime& runtime, const EmbeddedRun& run,
@@ -46,7 +48,8 @@ class EmbeddedMember final : private paxos::NodeEvents {
         transport_(runtime, tcp),
         node_(replica, disk, transport_, machine_, *this),
         loop_(runtime, transport_, node_),
-        proposed_at_(run.in_flight),
+        begun_at_(run.in_flight),
+        room_(replica.pending_bytes_max / 2 / run.command_bytes),
         filler_(replica.seed) {
     disk.Start(node_);
     for (std::size_t lane = 0; lane < run.in_flight; ++lane) idle_.push_back(run.in_flight + lane);
@@ -64,12 +67,29 @@ class EmbeddedMember final : private paxos::NodeEvents {
     refill_.SetAfter(std::chrono::milliseconds{10}, [this] { FillIdleLanes(); });
     if (!node_.replica().IsLeading()) return;
     now_ = Now();
-    for (const std::uint64_t id : std::exchange(idle_, {})) Propose(id);
+    for (const std::uint64_t id : std::exchange(idle_, {})) Begin(id);
+  }
+
+  void Begin(std::uint64_t id) {
+    if (meter_.IsOver()) return;
+    begun_at_[id % run_.in_flight] = now_;
+    if (meter_.ReadsAt(now_)) return node_.Read(now_, paxos::ReadId{id});
+    if (room_ == 0) return held_back_.push_back(id);
+    --room_;
+    Propose(id);
+  }
+
+  void PassRoomOn() {
+    if (held_back_.empty() || meter_.IsOver()) {
+      ++room_;
+      return;
+    }
+    const std::uint64_t id = held_back_.front();
+    held_back_.pop_front();
+    Propose(id);
   }
 
   void Propose(std::uint64_t id) {
-    if (meter_.IsOver()) return;
-    proposed_at_[id % run_.in_flight] = now_;
     node_.Propose(now_, paxos::ProposalId{id},
                   CommandOf(meter_.PhaseAt(now_), run_.command_bytes, filler_));
   }
@@ -79,13 +99,25 @@ class EmbeddedMember final : private paxos::NodeEvents {
                   const std::optional<std::string>& /*reply*/) override {
     const std::uint64_t id = std::visit([](const auto& done) { return done.id.value(); }, outcome);
     const auto* chosen = std::get_if<paxos::ProposalChosen>(&outcome);
-    if (chosen == nullptr) {
-      meter_.OnError();
-      return idle_.push_back(id + run_.in_flight);
-    }
+    PassRoomOn();
+    if (chosen == nullptr) return OnError(id);
     if (std::exchange(last_slot_, chosen->slot) != chosen->slot) now_ = Now();
-    meter_.OnChosen(now_ - proposed_at_[id % run_.in_flight]);
-    Propose(id + run_.in_flight);
+    if (!run_.reads) meter_.OnAnswered(now_ - begun_at_[id % run_.in_flight]);
+    Begin(id + run_.in_flight);
+  }
+
+  void OnRead(const paxos::Done& outcome) override {
+    if (const auto* refused = std::get_if<paxos::ReadRefused>(&outcome))
+      return OnError(refused->id.value());
+    const std::uint64_t id = std::get<paxos::ReadReady>(outcome).id.value();
+    now_ = Now();
+    meter_.OnAnswered(now_ - begun_at_[id % run_.in_flight]);
+    Begin(id + run_.in_flight);
+  }
+
+  void OnError(std::uint64_t id) {
+    meter_.OnError();
+    idle_.push_back(id + run_.in_flight);
   }
 
   void OnFailed(const Status& why) override {
@@ -102,8 +134,11 @@ class EmbeddedMember final : private paxos::NodeEvents {
   paxos::Node node_;
   paxos::net::NodeLoop loop_;
   paxos::net::Timer refill_{runtime_};
-  std::vector<Instant> proposed_at_;  // by lane
-  std::vector<std::uint64_t> idle_;   // the next ids of the lanes that have nothing in flight
+  std::vector<Instant> begun_at_;    // by lane
+  std::vector<std::uint64_t> idle_;  // the next ids of the lanes that have nothing in flight
+  // A Node refuses commands beyond its queue, so they wait here, and that counts as their latency.
+  std::deque<std::uint64_t> held_back_;
+  std::size_t room_;  // for more proposals
   std::uint64_t filler_;
   paxos::Slot last_slot_{};
   Instant now_{};

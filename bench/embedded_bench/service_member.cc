@@ -61,18 +61,24 @@ class ServiceMember {
   void FillIdleLanes(paxos::Instant now) {
     if (service_ == nullptr || !is_leading_ || meter_.IsOver()) return;
     for (; idle_lanes_ > 0; --idle_lanes_) {
-      service_->Call(CommandOf(meter_.PhaseAt(now), run_.command_bytes, filler_),
-                     [this, now](const paxos::Result<std::string>& reply) { OnReply(reply, now); });
+      if (meter_.ReadsAt(now)) {
+        service_->Ask("?", [this, now](const auto& answer) { OnReply(answer, now); });
+        continue;
+      }
+      std::string command = CommandOf(meter_.PhaseAt(now), run_.command_bytes, filler_);
+      if (run_.reads)
+        service_->Call(std::move(command), [this](const auto& reply) { OnReply(reply, {}); });
+      else
+        service_->Call(std::move(command), [this, now](const auto& reply) { OnReply(reply, now); });
     }
   }
 
-  void OnReply(const paxos::Result<std::string>& reply, paxos::Instant called_at) {
+  // A command that only changes the phase has no `called_at`.
+  void OnReply(const paxos::Result<std::string>& reply, std::optional<paxos::Instant> called_at) {
     const paxos::Instant now = paxos::net::Now();
     const std::lock_guard lock(mutex_);
-    if (reply)
-      meter_.OnChosen(now - called_at);
-    else
-      meter_.OnError();
+    if (!reply) meter_.OnError();
+    if (reply && called_at) meter_.OnAnswered(now - *called_at);
     ++idle_lanes_;
     FillIdleLanes(now);
   }
@@ -92,18 +98,26 @@ class ServiceMember {
 
 }  // namespace
 
-paxos::Status RunServiceMember(const EmbeddedRun& run, std::size_t number, MemberReport& report) {
+void LogErrors(paxos::service::Severity severity, const std::string& line) {
+  if (severity == paxos::service::Severity::kError) paxos::service::LogToStderr(severity, line);
+}
+
+paxos::Result<paxos::service::ServiceOptions> InitService(const EmbeddedRun& run,
+                                                          std::size_t number) {
   paxos::service::Founding founding{.cluster = "bench", .self = fmt::format("s{}", number + 1)};
   for (std::size_t i = 0; i < run.ports.size(); ++i) {
     founding.servers.push_back(
         fmt::format("s{}=127.0.0.1:{},127.0.0.1:{}", i + 1, run.ports[i], run.client_ports[i]));
   }
   paxos::service::ServiceOptions options{.directory = run.directory + "/" + founding.self};
-  options.log = [](paxos::service::Severity severity, const std::string& line) {
-    if (severity == paxos::service::Severity::kError) paxos::service::LogToStderr(severity, line);
-  };
+  options.log = LogErrors;
   if (paxos::Status made = Service::Init(options, founding); !made.ok()) return made;
-  return ServiceMember(run, report).Serve(options);
+  return options;
+}
+
+paxos::Status RunServiceMember(const EmbeddedRun& run, std::size_t number, MemberReport& report) {
+  const auto options = InitService(run, number);
+  return options ? ServiceMember(run, report).Serve(*options) : options.error();
 }
 
 }  // namespace bench
