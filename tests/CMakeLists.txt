@@ -208,6 +208,10 @@ if(QUORATE_PROGRAMS)
   set_tests_properties(BenchTest.EmbeddedNodesApplyTheSameCommands PROPERTIES
     LABELS process PASS_REGULAR_EXPRESSION
       "embedded.,[^}]*ops.:[1-9][^}]*same_commands.:true.*embedded-service.,[^}]*ops.:[1-9][^}]*ratio_to_node[^}]*same_commands.:true")
+  add_test(NAME BenchTest.ComparesTheLibraryWithAnotherBuild
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bench/libraries_test)
+  set_tests_properties(BenchTest.ComparesTheLibraryWithAnotherBuild PROPERTIES
+    LABELS process ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONDONTWRITEBYTECODE=1")
   add_dependencies(process_test groups_bench)
   add_test(NAME BenchTest.X1_EachCallCountsOnceWhenAHostIsKilled COMMAND ${PROJECT_SOURCE_DIR}/bench/groups
     --alone --groups 6 --c 12 --rounds 1 --secs 0.3 --dir ${CMAKE_CURRENT_BINARY_DIR})

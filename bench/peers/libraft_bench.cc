@@ -10,10 +10,13 @@
 #include <cstdlib>
 #include <cstring>
 #include <deque>
+#include <fstream>
 #include <random>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "tests/rig/load/latency.h"
 
 extern "C" {
 #include <raft.h>
@@ -25,6 +28,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using Seconds = std::chrono::duration<double>;
 using Request = struct raft_apply;  // a function has that name too
+using Barrier = struct raft_barrier;
 
 enum class Phase : std::uint8_t { kElection, kWarmUp, kMeasured, kOver };
 
@@ -34,6 +38,7 @@ struct Load {
   std::size_t bytes = 0;  // a multiple of 8, as libraft's log demands
   Seconds warm_up{};
   Seconds measured{};
+  bool reads = false;
 };
 
 struct Tally {
@@ -55,6 +60,16 @@ double CpuSeconds() {
          static_cast<double>(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6;
 }
 
+// The number after `label` in a file of /proc, or 0 if the kernel does not count it.
+double Counter(const char* file, std::string_view label) {
+  std::ifstream lines(file);
+  for (std::string line; std::getline(lines, line);)
+    if (line.starts_with(label)) return std::stod(line.substr(label.size()));
+  return 0;
+}
+
+double WrittenBytes() { return Counter("/proc/self/io", "write_bytes:"); }
+
 class Member {
  public:
   Member(const Load& load, raft& node) : load_(load), node_(node), filler_(load.self) {}
@@ -65,8 +80,9 @@ class Member {
       if (phase() == Phase::kMeasured) errors_ += sent_.size();
       return sent_.clear();
     }
-    if (phase() == Phase::kOver || sent_.size() == load_.in_flight) return;
+    if (phase() == Phase::kOver || is_reading_ || sent_.size() == load_.in_flight) return;
     const Clock::time_point now = Clock::now();
+    if (load_.reads && now < phase_end_) return Read(now);
     const std::uint64_t next = tally_.phase + (now >= phase_end_ ? 1 : 0);
     std::vector<raft_buffer> commands;
     for (; sent_.size() < load_.in_flight; sent_.push_back(now))
@@ -82,8 +98,7 @@ class Member {
     if (phase() != Phase::kOver)
       tally_.digest = tally_.digest * 31 + std::hash<std::string_view>{}(command);
     if (static_cast<raft_id>(command[1]) != load_.self || sent_.empty()) return;
-    if (phase() == Phase::kMeasured)
-      latencies_us_.push_back(Seconds(Clock::now() - sent_.front()).count() * 1e6);
+    if (phase() == Phase::kMeasured && !load_.reads) latency_.Add(Clock::now() - sent_.front());
     sent_.pop_front();
   }
 
@@ -97,6 +112,30 @@ class Member {
 
  private:
   [[nodiscard]] Phase phase() const { return static_cast<Phase>(tally_.phase); }
+
+  // libraft has no read index, so a linearizable read waits for a barrier in the log. All lanes
+  // share one.
+  void Read(Clock::time_point now) {
+    is_reading_ = true;
+    read_at_ = now;
+    barrier_.data = this;
+    Check(raft_barrier(&node_, &barrier_,
+                       [](Barrier* self, int status) {
+                         static_cast<Member*>(self->data)->OnBarrier(status);
+                       }),
+          "barrier");
+  }
+
+  void OnBarrier(int status) {
+    is_reading_ = false;
+    if (phase() != Phase::kMeasured) return;
+    if (status != 0) {
+      errors_ += load_.in_flight;
+      return;
+    }
+    for (std::size_t lane = 0; lane < load_.in_flight; ++lane)
+      latency_.Add(Clock::now() - read_at_);
+  }
 
   // libraft frees it.
   raft_buffer CommandOf(std::uint64_t phase) {
@@ -112,6 +151,7 @@ class Member {
     if (phase() == Phase::kOver) return Report();
     phase_begin_ = Clock::now();
     cpu_before_s_ = CpuSeconds();
+    written_before_ = WrittenBytes();
     phase_end_ = phase_begin_ + std::chrono::duration_cast<Clock::duration>(
                                     phase() == Phase::kWarmUp ? load_.warm_up : load_.measured);
   }
@@ -119,16 +159,14 @@ class Member {
   void Report() {
     const double wall_s = Seconds(Clock::now() - phase_begin_).count();
     const double cpu_s = CpuSeconds() - cpu_before_s_;
-    std::ranges::sort(latencies_us_);
-    const std::size_t count = latencies_us_.size();
-    const auto at = [&](std::size_t percent) {
-      return count == 0 ? 0.0 : latencies_us_[(count - 1) * percent / 100];
-    };
+    constexpr Seconds kUs{1e-6};
     std::printf(R"({"commands":%lu,"digest":%lu,"wall_s":%f,"cpu_s":%f,"answered":%zu,)"
-                R"("errors":%zu,"p50_us":%f,"p99_us":%f,"max_us":%f})"
+                R"("errors":%zu,"p50_us":%f,"p99_us":%f,"max_us":%f,"written":%f,"peak_mib":%f})"
                 "\n",
-                tally_.commands, tally_.digest, wall_s, cpu_s, count, errors_, at(50), at(99),
-                at(100));
+                tally_.commands, tally_.digest, wall_s, cpu_s, latency_.count(), errors_,
+                latency_.Percentile(0.5) / kUs, latency_.Percentile(0.99) / kUs,
+                latency_.max() / kUs, WrittenBytes() - written_before_,
+                Counter("/proc/self/status", "VmHWM:") / 1024);
     std::fflush(stdout);
   }
 
@@ -137,11 +175,15 @@ class Member {
   std::mt19937_64 filler_;
   Tally tally_;
   std::deque<Clock::time_point> sent_;  // of its own commands, in the order of the log
-  std::vector<double> latencies_us_;
+  Barrier barrier_{};
+  bool is_reading_ = false;
+  Clock::time_point read_at_{};
+  rig::LatencyHistogram latency_;
   std::size_t errors_ = 0;
   Clock::time_point phase_begin_{};
   Clock::time_point phase_end_{};
   double cpu_before_s_ = 0;
+  double written_before_ = 0;
 };
 
 raft_fsm MachineOf(Member& member) {
@@ -190,8 +232,11 @@ void Serve(const Load& load, const std::string& directory,
   raft_set_pre_vote(&node, true);
   raft_uv_set_connect_retry_delay(&io, 50);
   // By default it takes a snapshot every 1,024 commands. These are about Quorate's 64 and 16 MiB.
-  raft_set_snapshot_threshold(&node, 500'000);
-  raft_set_snapshot_trailing(&node, 125'000);
+  // At least two batches stay, so that a follower that is one batch behind needs no snapshot.
+  const std::size_t entry_bytes = load.bytes + 30;
+  raft_set_snapshot_threshold(&node, static_cast<unsigned>((64 << 20) / entry_bytes));
+  raft_set_snapshot_trailing(
+      &node, static_cast<unsigned>(std::max((16 << 20) / entry_bytes, 2 * load.in_flight)));
   Check(raft_start(&node), "start");
 
   uv_prepare_t before_waiting{};
@@ -206,14 +251,17 @@ void Serve(const Load& load, const std::string& directory,
 
 int main(int argc, char** argv) try {
   const std::vector<std::string> words(argv + 1, argv + argc);
-  const Load load{std::stoul(words.at(0)), std::stoul(words.at(2)), std::stoul(words.at(3)),
-                  Seconds(std::stod(words.at(4))), Seconds(std::stod(words.at(5)))};
-  if (words.size() != 9 || load.bytes == 0 || load.bytes % 8 != 0) throw std::invalid_argument("");
+  const Load load{std::stoul(words.at(0)),         std::stoul(words.at(2)),
+                  std::stoul(words.at(3)),         Seconds(std::stod(words.at(4))),
+                  Seconds(std::stod(words.at(5))), words.at(9) == "read"};
+  if (words.size() != 10 || load.bytes == 0 || load.bytes % 8 != 0) throw std::invalid_argument("");
   std::signal(SIGPIPE, SIG_IGN);
   Serve(load, words[1],
         {"127.0.0.1:" + words[6], "127.0.0.1:" + words[7], "127.0.0.1:" + words[8]});
 } catch (const std::logic_error&) {
-  std::fputs("usage: libraft_bench NUMBER DIR IN_FLIGHT BYTES WARM_S MEASURED_S PORT PORT PORT\n",
-             stderr);
+  std::fputs(
+      "usage: libraft_bench NUMBER DIR IN_FLIGHT BYTES WARM_S MEASURED_S PORT PORT PORT "
+      "commit|read\n",
+      stderr);
   return 64;
 }

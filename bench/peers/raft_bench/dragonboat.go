@@ -49,12 +49,21 @@ func startDragonboat(m *member, withSessions bool) func() lane {
 	create := func(_, _ uint64) statemachine.IStateMachine { return machine }
 	check(host.StartReplica(members, false, create, replicaConfig(shard, m.number, tick)))
 
+	m.read = func() error { return retry(func() error { return read(host) }) }
 	return func() lane {
 		if withSessions {
 			return sessionLane(host, shard, callTimeout)
 		}
 		session := host.GetNoOPSession(shard)
-		return func(command []byte) error { return propose(host, session, command, callTimeout) }
+		// Its queue takes 2,048 proposals, and refuses more with an error that asks for a retry.
+		return func(command []byte) error {
+			for {
+				if err := propose(host, session, command, callTimeout); !errors.Is(err, dragonboat.ErrSystemBusy) {
+					return err
+				}
+				time.Sleep(tick)
+			}
+		}
 	}
 }
 
@@ -108,6 +117,23 @@ func propose(
 		return err
 	}
 	defer request.Release()
+	return await(request)
+}
+
+// Not SyncRead, which also costs a context and a timer.
+func read(host *dragonboat.NodeHost) error {
+	request, err := host.ReadIndex(shard, callTimeout)
+	if err != nil {
+		return err
+	}
+	defer request.Release()
+	if err = await(request); err == nil {
+		_, err = host.ReadLocalNode(request, nil)
+	}
+	return err
+}
+
+func await(request *dragonboat.RequestState) error {
 	switch result := <-request.ResultC(); {
 	case result.Completed():
 		return nil

@@ -59,6 +59,8 @@ func startHashicorp(m *member) func() lane {
 		}
 	}()
 
+	// The leader has applied a command of its own before it reads, so it needs no barrier.
+	m.read = func() error { return node.VerifyLeader().Error() }
 	// No time-out, which would cost a timer for each command and only bounds the queueing.
 	return func() lane {
 		return func(command []byte) error { return node.Apply(command, 0).Error() }

@@ -7,13 +7,10 @@ import (
 	"hash/crc32"
 	"io"
 	"log"
-	"math"
 	"math/rand/v2"
 	"os"
-	"slices"
 	"strconv"
 	"sync"
-	"syscall"
 	"time"
 )
 
@@ -38,6 +35,7 @@ type options struct {
 	dir                     string
 	warmUp, measured        time.Duration
 	addresses               []string
+	reads                   bool
 }
 
 // A lane has one command in flight: it returns when that is applied here, or has failed.
@@ -60,13 +58,15 @@ func (t tally) save(w io.Writer) error { return binary.Write(w, binary.LittleEnd
 
 type member struct {
 	options
-	mutex                sync.Mutex // for all below
+	read                 func() error // linearizable; the library sets it when it starts
+	mutex                sync.Mutex   // for all below
 	leadChanged          sync.Cond
 	leading              bool
 	tally                tally
 	phaseBegin, phaseEnd time.Time
 	cpuBefore            float64
-	latencies            []time.Duration
+	writtenBefore        float64
+	latencies            histogram
 	errors               int
 }
 
@@ -116,30 +116,17 @@ func (m *member) enter(phase byte) {
 	case measured:
 		m.phaseEnd = now.Add(m.measured)
 	case over:
-		// Aside, since sorting the latencies would hold up the library.
-		go report(m.tally, now.Sub(m.phaseBegin), cpu-m.cpuBefore, m.latencies, m.errors)
+		m.report(now.Sub(m.phaseBegin), cpu-m.cpuBefore)
 	}
-	m.phaseBegin, m.cpuBefore = now, cpu
+	m.phaseBegin, m.cpuBefore, m.writtenBefore = now, cpu, writtenBytes()
 }
 
-func report(t tally, wall time.Duration, cpu float64, latencies []time.Duration, errors int) {
-	slices.Sort(latencies)
-	micros := func(share float64) float64 {
-		if len(latencies) == 0 {
-			return 0
-		}
-		return latencies[int(math.Ceil(share*float64(len(latencies))))-1].Seconds() * 1e6
-	}
+func (m *member) report(wall time.Duration, cpu float64) {
 	fmt.Printf(`{"commands":%d,"digest":%d,"wall_s":%.6f,"cpu_s":%.6f,"answered":%d,"errors":%d,`+
-		`"p50_us":%.1f,"p99_us":%.1f,"max_us":%.1f}`+"\n",
-		t.Commands, t.Digest, wall.Seconds(), cpu, len(latencies), errors,
-		micros(0.5), micros(0.99), micros(1))
-}
-
-func cpuSeconds() float64 {
-	var usage syscall.Rusage
-	check(syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano()).Seconds()
+		`"p50_us":%.1f,"p99_us":%.1f,"max_us":%d,"written":%.0f,"peak_mib":%.1f}`+"\n",
+		m.tally.Commands, m.tally.Digest, wall.Seconds(), cpu, m.latencies.count, m.errors,
+		m.latencies.micros(0.5), m.latencies.micros(0.99), m.latencies.slowest.Microseconds(),
+		writtenBytes()-m.writtenBefore, peakMiB())
 }
 
 func (m *member) setLeading(leading bool) {
@@ -150,16 +137,16 @@ func (m *member) setLeading(leading bool) {
 }
 
 // Waits until this member leads, and returns the phase of a command made then.
-func (m *member) awaitTurn() (phase byte, now time.Time) {
+func (m *member) awaitTurn() (phase byte, isNew bool, now time.Time) {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	for !m.leading || m.tally.Phase == over {
 		m.leadChanged.Wait()
 	}
 	if now = time.Now(); now.Before(m.phaseEnd) {
-		return m.tally.Phase, now
+		return m.tally.Phase, false, now
 	}
-	return m.tally.Phase + 1, now
+	return m.tally.Phase + 1, true, now
 }
 
 func (m *member) record(latency time.Duration, err error) {
@@ -171,15 +158,23 @@ func (m *member) record(latency time.Duration, err error) {
 	if err != nil {
 		m.errors++
 	} else {
-		m.latencies = append(m.latencies, latency)
+		m.latencies.add(latency)
 	}
 }
 
 func (m *member) drive(call lane) {
 	for {
-		phase, begin := m.awaitTurn()
-		err := call(commandOf(phase, m.bytes))
-		m.record(time.Since(begin), err)
+		phase, isNew, begin := m.awaitTurn()
+		var err error
+		isRead := m.reads && !isNew
+		if isRead {
+			err = m.read()
+		} else {
+			err = call(commandOf(phase, m.bytes))
+		}
+		if isRead || !m.reads {
+			m.record(time.Since(begin), err)
+		}
 		if err != nil {
 			time.Sleep(time.Millisecond) // a refusal is immediate, and must not make the lane spin
 		}
@@ -203,7 +198,7 @@ func check(err error) {
 
 func usage() {
 	fmt.Fprintln(os.Stderr, "usage: raft_bench dragonboat|dragonboat-sessions|hashicorp "+
-		"NUMBER DIR IN_FLIGHT BYTES WARM_S MEASURED_S PORT1 PORT2 PORT3")
+		"NUMBER DIR IN_FLIGHT BYTES WARM_S MEASURED_S PORT1 PORT2 PORT3 commit|read")
 	os.Exit(64)
 }
 
@@ -229,7 +224,7 @@ func main() {
 		serveGroups(args[1:])
 		return
 	}
-	if len(args) != 10 || libraries[args[0]] == nil {
+	if len(args) != 11 || libraries[args[0]] == nil {
 		usage()
 	}
 	mostLanes := 1 << 16
@@ -243,9 +238,10 @@ func main() {
 		bytes:    parseCount(args[4], 1<<24),
 		warmUp:   parseSeconds(args[5]),
 		measured: parseSeconds(args[6]),
+		reads:    args[10] == "read",
 	}}
 	m.leadChanged.L = &m.mutex
-	for _, port := range args[7:] {
+	for _, port := range args[7:10] {
 		m.addresses = append(m.addresses, fmt.Sprint("127.0.0.1:", parseCount(port, 65535)))
 	}
 	if info, err := os.Stat(m.dir); err != nil || !info.IsDir() {
