@@ -37,7 +37,7 @@ constexpr Table MakeTable() {
 
 constexpr Table kTable = MakeTable();
 
-std::uint32_t AddByte(std::uint32_t crc, char byte) {
+constexpr std::uint32_t AddByte(std::uint32_t crc, char byte) {
   return (crc >> 8) ^ kTable[0][(crc ^ static_cast<std::uint8_t>(byte)) & 0xff];
 }
 
@@ -70,17 +70,55 @@ std::uint32_t ByTable(std::string_view bytes, std::uint32_t seed) {
 
 #if defined(__x86_64__)
 
+namespace {
+
+// The instruction takes three cycles, and one can start in each. So three stripes of a long input
+// are summed side by side, and joined afterwards.
+constexpr std::size_t kStripeBytes = 512;
+
+// kSkip[k][b] is what a stripe of zeros makes of a checksum whose byte k is b, and the others 0.
+constexpr auto kSkip = [] {
+  std::array<std::array<std::uint32_t, 256>, 4> skip{};
+  for (std::size_t bit = 0; bit < 32; ++bit) {
+    std::uint32_t crc = std::uint32_t{1} << bit;
+    for (std::size_t i = 0; i < kStripeBytes; ++i) crc = AddByte(crc, 0);
+    const std::size_t high = std::size_t{1} << (bit % 8);
+    for (std::size_t low = 0; low < high; ++low)
+      skip[bit / 8][high + low] = skip[bit / 8][low] ^ crc;
+  }
+  return skip;
+}();
+
+std::uint64_t SkipStripe(std::uint64_t crc) {
+  return kSkip[0][crc & 0xff] ^ kSkip[1][(crc >> 8) & 0xff] ^ kSkip[2][(crc >> 16) & 0xff] ^
+         kSkip[3][crc >> 24];
+}
+
+std::uint64_t LoadWord(const char* bytes) {
+  std::uint64_t word = 0;
+  std::memcpy(&word, bytes, sizeof word);
+  return word;
+}
+
+}  // namespace
+
 bool HasInstruction() { return __builtin_cpu_supports("sse4.2") != 0; }
 
 __attribute__((target("sse4.2"))) std::uint32_t ByInstruction(std::string_view bytes,
                                                               std::uint32_t seed) {
   std::uint64_t crc = static_cast<std::uint32_t>(~seed);
-  while (bytes.size() >= sizeof(std::uint64_t)) {
-    std::uint64_t word = 0;
-    std::memcpy(&word, bytes.data(), sizeof word);
-    crc = _mm_crc32_u64(crc, word);
-    bytes.remove_prefix(sizeof word);
+  for (; bytes.size() >= 3 * kStripeBytes; bytes.remove_prefix(3 * kStripeBytes)) {
+    std::uint64_t second = 0;
+    std::uint64_t third = 0;
+    for (const char* at = bytes.data(); at < bytes.data() + kStripeBytes; at += sizeof crc) {
+      crc = _mm_crc32_u64(crc, LoadWord(at));
+      second = _mm_crc32_u64(second, LoadWord(at + kStripeBytes));
+      third = _mm_crc32_u64(third, LoadWord(at + 2 * kStripeBytes));
+    }
+    crc = SkipStripe(SkipStripe(crc) ^ second) ^ third;
   }
+  for (; bytes.size() >= sizeof crc; bytes.remove_prefix(sizeof crc))
+    crc = _mm_crc32_u64(crc, LoadWord(bytes.data()));
   auto narrow = static_cast<std::uint32_t>(crc);
   if (bytes.size() >= sizeof(std::uint32_t)) {
     std::uint32_t word = 0;

@@ -51,6 +51,16 @@ TEST(Crc32cTest, TableAndInstructionAgreeAtEveryLengthAndAlignment) {
   }
 }
 
+TEST(Crc32cTest, LongInputsHaveTheChecksumThatTheTableGives) {
+  Random random(4);
+  const std::string bytes = RandomBytes(10'000, &random);
+  std::uint32_t expected = 7;
+  for (std::size_t size = 1; size < bytes.size(); ++size) {
+    expected = ByTable(bytes.substr(size, 1), expected);
+    ASSERT_EQ(Crc32c(std::string_view(bytes).substr(1, size), 7), expected) << size;
+  }
+}
+
 TEST(Crc32cTest, ContinuesFromTheChecksumOfWhatCameBefore) {
   Random random(2);
   const std::string bytes = RandomBytes(100, &random);
