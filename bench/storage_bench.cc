@@ -4,8 +4,8 @@
 //
 // "append" and "overwrite" are one 300-byte pwrite and one fdatasync, at the end of a file that
 // grows and inside one that was filled with zeros. "log, n" keeps n batches with one accepted entry
-// of 128 bytes each on their way. Times are from handing a batch over to hearing that it is
-// durable.
+// of 128 bytes each on their way, and "large, n" does so with 64 KiB each. The log is never
+// truncated. Times are from handing a batch over to hearing that it is durable.
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -117,7 +117,7 @@ class Loop {
 
 class Load final : public StorageEvents {
  public:
-  explicit Load(Storage& storage) : storage_(storage) {}
+  Load(Storage& storage, std::size_t entry_bytes) : storage_(storage), entry_bytes_(entry_bytes) {}
 
   void OnDurable(PersistSeq seq) override {
     const auto now = Clock::now();
@@ -140,19 +140,21 @@ class Load final : public StorageEvents {
     ++next_;
     const Slot slot{next_.value()};
     const Ballot ballot{1, NodeId{1}};
-    const SharedEntry entry(Entry{ballot, {}, {std::string(128, 'c')}});
+    const SharedEntry entry(Entry{ballot, {}, {std::string(entry_bytes_, 'c')}});
     handed_over_at_.push_back(Clock::now());
     storage_.Write({AcceptedRecord{slot, ballot, entry}, ChosenMarkRecord{slot.prev()}}, next_);
   }
 
   Storage& storage_;
+  std::size_t entry_bytes_;
   PersistSeq next_;
   PersistSeq durable_;
   std::deque<Clock::time_point> handed_over_at_;
   Figures figures_;
 };
 
-Figures MeasureLog(const std::string& directory, std::size_t depth, double seconds) {
+Figures MeasureLog(const std::string& directory, std::size_t depth, double seconds,
+                   std::size_t entry_bytes = 128) {
   const storage::Identity identity{ClusterId{1}, NodeId{1}, "bench"};
   if (Status s = storage::InitDirectory(directory, identity, GroupId{1}); !s.ok()) {
     Die(s.ToString());
@@ -161,7 +163,7 @@ Figures MeasureLog(const std::string& directory, std::size_t depth, double secon
   auto log = storage::OpenStorage(directory, identity.cluster, identity.node, GroupId{1}, {},
                                   [&loop](std::function<void()> task) { loop.Post(task); });
   if (!log) Die(log.error().ToString());
-  Load load(**log);
+  Load load(**log, entry_bytes);
   (*log)->Start(load);
   const std::uint64_t syncs = (*log)->syncs();
   const double cpu = CpuMicroseconds();
@@ -215,6 +217,11 @@ int main(int argc, char** argv) {
   for (const std::size_t depth : {1U, 16U, 256U}) {
     const std::string name = "log, " + std::to_string(depth);
     Print(name.c_str(), MeasureLog(scratch + "/log" + std::to_string(depth), depth, seconds));
+  }
+  for (const std::size_t depth : {1U, 16U}) {
+    const std::string name = "large, " + std::to_string(depth);
+    Print(name.c_str(), MeasureLog(scratch + "/large", depth, seconds, 64 * 1024));
+    std::filesystem::remove_all(scratch + "/large");
   }
   MeasureOpen(scratch + "/log256");
   std::filesystem::remove_all(scratch);
