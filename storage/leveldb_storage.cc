@@ -266,8 +266,13 @@ void LevelDbStorage::RemoveCovered(const SnapshotInfo& snapshot) {
 // Part by part, so that snapshots do not wait behind the first cut of a long log.
 void LevelDbStorage::RemoveForgotten() {
   const Result<LevelDbLog::Removal> removal = parts_.log->RemoveSomeForgotten();
-  if (removal && *removal == LevelDbLog::Removal::kMoreLeft)
-    worker_.Do([this] { RemoveForgotten(); });
+  if (removal && *removal == LevelDbLog::Removal::kMoreLeft &&
+      !std::exchange(is_removal_queued_, true)) {
+    worker_.Do([this] {
+      is_removal_queued_ = false;
+      RemoveForgotten();
+    });
+  }
   OnRead();
 }
 

@@ -144,6 +144,7 @@ class LevelDbStorage final : public Storage {
   bool is_ending_ = false;                         // the worker must leave the persister alone
   std::map<std::string, std::string> kept_files_;  // under format_mutex_
   bool is_checking_ = false;
+  bool is_removal_queued_ = false;  // only the worker uses it
   std::atomic<bool> is_anchor_check_due_ = false;
   Announcer announcer_;
   detail::BackgroundCheck check_;

@@ -27,7 +27,8 @@ struct StorageOptions {
   // large one more space on the disk.
   std::size_t write_buffer_bytes = std::size_t{16} << 20;
 
-  // Log files are filled with zeros in such steps (FileGrowth). 0: they grow with each write.
+  // Log files are filled with zeros in such steps while syncs are small (FileGrowth). 0: they grow
+  // with each write.
   std::uint64_t log_step_bytes = std::uint64_t{1} << 20;
 
   // How far the anchor may lag behind the log: what a lost log file can hide from this node alone.

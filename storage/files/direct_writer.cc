@@ -34,10 +34,17 @@ Result<bool> DirectWriter::Write(std::uint64_t offset, std::string_view bytes,
   constexpr std::size_t kBlock = File::kBlockBytes;
   PAXOS_CHECK("STORAGE", before.size() == offset % kBlock, offset, before.size());
   const std::size_t size = (before.size() + bytes.size() + kBlock - 1) / kBlock * kBlock;
-  if (fd_ < 0 || size > kBytesMax) return false;
-  char* const blocks = blocks_->bytes.data();
-  char* const new_bytes = std::copy(before.begin(), before.end(), blocks);
-  std::fill(std::copy(bytes.begin(), bytes.end(), new_bytes), blocks + size, '\0');
+  const char* blocks = before.empty() ? bytes.data() : before.data();
+  const bool is_in_place = reinterpret_cast<std::uintptr_t>(blocks) % kBlock == 0 &&
+                           blocks + before.size() == bytes.data() &&
+                           before.size() + bytes.size() == size;
+  if (fd_ < 0 || (size > kBytesMax && !is_in_place)) return false;
+  if (!is_in_place) {
+    char* const copy = blocks_->bytes.data();
+    char* const new_bytes = std::copy(before.begin(), before.end(), copy);
+    std::fill(std::copy(bytes.begin(), bytes.end(), new_bytes), copy + size, '\0');
+    blocks = copy;
+  }
   const ::ssize_t written =
       ::pwrite(fd_, blocks, size, static_cast<::off_t>(offset - before.size()));
   if (written >= 0) return static_cast<std::size_t>(written) == size;

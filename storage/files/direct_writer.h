@@ -21,7 +21,8 @@ namespace paxos::storage {
 
 class DirectWriter {
  public:
-  // Longer writes gain too little to be worth a copy.
+  // Longer writes gain too little to be worth a copy. Whole blocks that are aligned in memory, with
+  // `before` directly in front of `bytes`, need no copy and have no limit.
   static constexpr std::size_t kBytesMax = 16 * File::kBlockBytes;
 
   // Opens the file once more that `synced` has open. If `path` names another one by now, it writes

@@ -25,7 +25,7 @@
 
 namespace paxos::storage {
 
-// How large LevelDB's tables become.
+// How large the tables of a merge become at most, in any release.
 std::size_t TableBytes(std::size_t write_buffer_bytes);
 
 class DiskSpace {

@@ -17,7 +17,7 @@ namespace paxos::storage {
 // LevelDB's view of the system, with what a consensus log needs and LevelDB's own leaves out:
 //
 //  - a new file's name is durable before its content counts, and so is the renaming of CURRENT;
-//  - log files are filled with zeros ahead of the data, so that a sync is one write (FileGrowth);
+//  - log files have zeros ahead of the data, so that a small sync is one write (FileGrowth);
 //  - a log or MANIFEST is read up to its true end (log_end.h), or not at all;
 //  - tables are read by system calls, not mapped: a sector that cannot be read is an error that
 //    says so, and not the end of the process by SIGBUS;

@@ -1,6 +1,7 @@
 #include "storage/files/durable_file.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "storage/log/leveldb_terms.h"
@@ -10,9 +11,17 @@ namespace {
 
 constexpr std::size_t kBufferBytes = 256 * 1024;
 
-const std::string& Zeros() {
-  static const std::string zeros(64 * 1024, '\0');
-  return zeros;
+// Writing so many zeros takes about as long as syncing a file's new size.
+constexpr std::uint64_t kSmallSyncBytes = 64 * 1024;
+
+// Not const, so that they take no room in the program's file.
+std::string_view Zeros() {
+  alignas(File::kBlockBytes) static std::array<char, 1024 * 1024> zeros;
+  return {zeros.data(), zeros.size()};
+}
+
+constexpr std::uint64_t RoundUpToBlock(std::uint64_t bytes) {
+  return (bytes + File::kBlockBytes - 1) / File::kBlockBytes * File::kBlockBytes;
 }
 
 }  // namespace
@@ -45,10 +54,16 @@ DurableFile::DurableFile(std::unique_ptr<File> file, const FileGrowth& growth, D
 DurableFile::~DurableFile() = default;
 
 leveldb::Status DurableFile::Append(const leveldb::Slice& data) {
-  buffer_.append(data.data(), data.size());
+  if (zeroed_step_ == 0 && data.size() >= 64 * 1024) {  // not worth a copy
+    WriteOut();
+    Write(end_, ViewOf(data));
+    end_ += data.size();
+  } else if (!data.empty()) {
+    Gather(ViewOf(data));
+  }
   // Not between a record's header and its bytes: a kill there would leave a bad record [N2].
   constexpr std::size_t kRecordHeaderBytes = 7;
-  if (buffer_.size() >= kBufferBytes && data.size() != kRecordHeaderBytes) WriteOut();
+  if (gathered_ >= kBufferBytes && data.size() != kRecordHeaderBytes) WriteOut();
   return synced_step_ > 0 && end_ - synced_ >= synced_step_ ? Sync() : Outcome();
 }
 
@@ -56,6 +71,7 @@ leveldb::Status DurableFile::Flush() { return Outcome(); }
 
 leveldb::Status DurableFile::Sync() {
   WriteOut();
+  if (zeroed_step_ > 0) ZeroAheadIfItPays();
   if (all_.failed()) return Outcome();
   synced_ = end_;
   all_.CountSync();
@@ -68,33 +84,53 @@ leveldb::Status DurableFile::Close() {
   return Outcome();
 }
 
+void DurableFile::Gather(std::string_view bytes) {
+  const std::size_t used = end_ % File::kBlockBytes + gathered_;
+  const std::size_t blocks = RoundUpToBlock(used + bytes.size()) / File::kBlockBytes;
+  if (blocks > blocks_.size()) blocks_.resize(blocks);
+  std::memcpy(buffer() + used, bytes.data(), bytes.size());
+  gathered_ += bytes.size();
+}
+
 void DurableFile::WriteOut() {
-  if (buffer_.empty()) return;
-  const bool has_zeros = end_ + buffer_.size() <= zeroed_ / File::kBlockBytes * File::kBlockBytes;
-  if (!has_zeros) {
-    Write(end_, buffer_);
-  } else if (!all_.failed()) {
-    static_cast<void>(all_.Watch(file_->WriteIntoZeros(end_, buffer_, last_block_)));
+  if (gathered_ == 0) return;
+  const std::size_t before = end_ % File::kBlockBytes;
+  const std::size_t used = before + gathered_;
+  if (zeroed_step_ == 0) {
+    Write(end_, {buffer() + before, gathered_});
+  } else {
+    // [N2] With or without zeros ahead, a log is whole blocks, and only zeros follow its records.
+    std::size_t padding = 0;
+    if (end_ + gathered_ > zeroed_) {
+      padding = RoundUpToBlock(used) - used;
+      std::memset(buffer() + used, 0, padding);
+      zeroed_ = end_ + gathered_ + padding;
+      has_grown_ = true;
+    }
+    WriteIntoZeros(end_, {buffer() + before, gathered_ + padding}, {buffer(), before});
+    const std::size_t in_last_block = used % File::kBlockBytes;
+    if (used > in_last_block) std::memcpy(buffer(), buffer() + used - in_last_block, in_last_block);
   }
-  end_ += buffer_.size();
-  const std::size_t in_last_block = end_ % File::kBlockBytes;
-  if (buffer_.size() >= in_last_block) last_block_.clear();
-  last_block_.append(buffer_, buffer_.size() - (in_last_block - last_block_.size()));
-  buffer_.clear();
-  if (zeroed_step_ > 0 && end_ > zeroed_) {
-    const std::uint64_t next = (end_ / zeroed_step_ + 1) * zeroed_step_;
-    FillWithZeros(end_, next);
-    zeroed_ = next;
-  }
+  end_ += std::exchange(gathered_, 0);
 }
 
 // Not synced apart: the sync that the data waits for covers the zeros as well.
-void DurableFile::FillWithZeros(std::uint64_t from, std::uint64_t to) {
-  while (from < to) {
-    const std::uint64_t count = std::min<std::uint64_t>(to - from, Zeros().size());
-    Write(from, std::string_view(Zeros()).substr(0, count));
-    from += count;
+void DurableFile::ZeroAheadIfItPays() {
+  const std::uint64_t average =
+      (15 * all_.bytes_per_log_sync_.load(std::memory_order_relaxed) + end_ - synced_) / 16;
+  all_.bytes_per_log_sync_.store(average, std::memory_order_relaxed);
+  if (!std::exchange(has_grown_, false) || average > kSmallSyncBytes) return;
+  const std::uint64_t next = RoundUpToBlock((end_ / zeroed_step_ + 1) * zeroed_step_);
+  while (zeroed_ < next) {
+    const std::string_view zeros = Zeros().substr(0, next - zeroed_);
+    WriteIntoZeros(zeroed_, zeros, {});
+    zeroed_ += zeros.size();
   }
+}
+
+void DurableFile::WriteIntoZeros(std::uint64_t offset, std::string_view bytes,
+                                 std::string_view before) {
+  if (!all_.failed()) static_cast<void>(all_.Watch(file_->WriteIntoZeros(offset, bytes, before)));
 }
 
 // Outcome tells.

@@ -2,12 +2,14 @@
 
 #include <leveldb/env.h>
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "paxos/result.h"
 #include "storage/files/file_system.h"
@@ -15,9 +17,11 @@
 namespace paxos::storage {
 
 // How a file grows. Every append past the end makes the next sync write the file system's journal
-// too, for the new size; overwriting zeros spares that.
+// too, for the new size; overwriting zeros spares that. But zeros double the bytes that are
+// written, so they pay only while syncs are small.
 struct FileGrowth {
-  // Filled with zeros in steps of so many bytes; 0: grows with each write.
+  // Filled with zeros in steps of so many bytes, or to the end of the block while syncs are large.
+  // 0: grows with each write.
   std::uint64_t zeroed_step = 0;
   // Synced after every so many bytes; 0: only on request. The log's syncs wait behind that of a
   // table, which takes tens of milliseconds if it is written in one piece.
@@ -39,10 +43,14 @@ class DurableFiles {
   std::uint64_t syncs() const { return syncs_.load(std::memory_order_relaxed); }
 
  private:
+  friend class DurableFile;
+
   std::atomic<std::uint64_t> syncs_{0};
   std::atomic<bool> has_failed_{false};
   mutable std::mutex mutex_;
   Status failure_;  // under the mutex
+  // A moving average, which each log file takes over from the one before it.
+  std::atomic<std::uint64_t> bytes_per_log_sync_{0};
 };
 
 // A file that LevelDB writes. Appends gather in memory until Sync, Close, or a quarter megabyte:
@@ -59,20 +67,29 @@ class DurableFile final : public leveldb::WritableFile {
   leveldb::Status Close() override;
 
  private:
+  struct alignas(File::kBlockBytes) Block {
+    std::array<char, File::kBlockBytes> bytes;
+  };
+
+  char* buffer() { return reinterpret_cast<char*>(blocks_.data()); }
+  void Gather(std::string_view bytes);
   void WriteOut();
   void Write(std::uint64_t offset, std::string_view bytes);
-  void FillWithZeros(std::uint64_t from, std::uint64_t to);
+  void WriteIntoZeros(std::uint64_t offset, std::string_view bytes, std::string_view before);
+  void ZeroAheadIfItPays();
   leveldb::Status Outcome() const;
 
   std::unique_ptr<File> file_;  // null once closed
   std::uint64_t zeroed_step_;
   std::uint64_t synced_step_;
   DurableFiles& all_;
-  std::string buffer_;
-  std::string last_block_;  // what is written out of the block that `end_` lies in
-  std::uint64_t end_ = 0;   // of what is written out; the buffer comes next
+  // The file from the block that `end_` lies in, aligned so that a direct write needs no copy.
+  std::vector<Block> blocks_;
+  std::size_t gathered_ = 0;  // the bytes in there that follow `end_`
+  std::uint64_t end_ = 0;     // of what is written out
   std::uint64_t synced_ = 0;
   std::uint64_t zeroed_ = 0;  // the file's size, if it is filled with zeros
+  bool has_grown_ = false;    // since the last sync
 };
 
 }  // namespace paxos::storage

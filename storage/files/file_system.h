@@ -30,7 +30,8 @@ class File {
 
   // WriteAt for a caller who knows the whole blocks that `bytes` go into, which can be faster.
   // `before` is what the file has from the beginning of the first block up to `offset`. Behind
-  // `bytes` it has zeros, up to the end of the last block.
+  // `bytes` it has zeros, up to the end of the last block. A write that makes the file longer ends
+  // at the end of a block.
   static constexpr std::size_t kBlockBytes = 4096;
   virtual Status WriteIntoZeros(std::uint64_t offset, std::string_view bytes,
                                 std::string_view /*before*/) {

@@ -13,6 +13,7 @@
 #include "storage/files/disk_space.h"
 #include "storage/log/leveldb_terms.h"
 #include "storage/log/log_end.h"
+#include "storage/log/merge_gate.h"
 
 namespace paxos::storage {
 namespace {
@@ -25,8 +26,10 @@ leveldb::Options DatabaseOptions(leveldb::Env& env, std::size_t write_buffer_byt
   // cores with everything else.
   options.compression = leveldb::kNoCompression;
   options.write_buffer_size = write_buffer_bytes;
-  // Each merge rewrites the one file of the next level that holds the meta record.
-  options.max_file_size = TableBytes(write_buffer_bytes);
+  // A merge rewrites whole tables, and so the live entries that share a table with deletions.
+  // Smaller tables cost more syncs.
+  constexpr std::size_t kMergedTableBytes = std::size_t{4} << 20;
+  options.max_file_size = std::min(TableBytes(write_buffer_bytes), kMergedTableBytes);
   // Each table that is kept open is a file of the process, and clients and other groups want some
   // too. This is the least that LevelDB takes: 64 tables.
   options.max_open_files = 74;
@@ -87,8 +90,14 @@ LevelDbLog::LevelDbLog(std::string directory, leveldb::Env& env, GroupId group,
                        const StorageOptions& options)
     : directory_(std::move(directory)), env_(env), group_(group), options_(options) {}
 
+LevelDbLog::~LevelDbLog() {
+  if (gate_ != nullptr) gate_->Open();
+  db_.reset();
+}
+
 Status LevelDbLog::OpenDatabase(const CheckProgress* progress) {
-  auto db = OpenLevelDb(DatabaseOptions(env_, options_.write_buffer_bytes), directory_);
+  gate_ = std::make_unique<detail::MergeGate>(env_);
+  auto db = OpenLevelDb(DatabaseOptions(*gate_, options_.write_buffer_bytes), directory_);
   if (!db) return db.error();
   Result<RecoveredLog> recovered =
       (options_.heals ? RecoverMendedLog : RecoverLog)(**db, group_, progress);
@@ -101,12 +110,16 @@ Status LevelDbLog::OpenDatabase(const CheckProgress* progress) {
   accepted_ = std::move(recovered->accepted);
   readable_ = summary().chosen_prefix.value();
   forgotten_ = base().naming.forgotten.value();
+  snapshot_bytes_ = base().naming.snapshot.bytes;
+  merge_due_at_.reset();
+  if (gate_->AwaitIdle({})) PostponeMerges();  // a start has made room for merges that are due
   return Status::Ok();
 }
 
 Status LevelDbLog::Reopen(const std::function<Status(const detail::RunningLog&)>& mend) {
   const std::unique_lock lock(reopening_);
   needs_mending_ = lives_on_memory_ = false;
+  gate_->Open();
   const Status mended = mend({committed_, db_});
   db_.reset();
   return mended.ok() ? OpenDatabase(nullptr) : mended;
@@ -164,32 +177,89 @@ Status LevelDbLog::AddNaming(const NumberedBatch& batch) {
         LogState::StoredSlot{*CheckSeal(key.view(), *value), EncodedSizeBound(*stored->entry)});
   };
   if (Status added = state_.Add(*batch.naming, batch.seq, read); !added.ok()) return added;
+  snapshot_bytes_ = base().naming.snapshot.bytes;
   const Key key = Key::OfBase(group_);
   SealTo(key.view(), base(), &sealed_);
   writes_.Put(SliceOf(key.view()), sealed_);
   return Status::Ok();
 }
 
+// ---- truncating ---------------------------------------------------------------------------------
+
 // No iterator may be open during the merge: it would keep the old tables on the disk.
 Result<LevelDbLog::Removal> LevelDbLog::RemoveSomeForgotten() {
-  constexpr std::uint64_t kSlotsPerPart = std::uint64_t{256} * 1024;
   const Slot last{forgotten_.load(std::memory_order_acquire)};
   const std::shared_lock lock(reopening_);
-  if (removed_ >= last || is_stopping_ || db_ == nullptr) return Removal::kDone;
+  // A merge would stop LevelDB at a bad block, and the repair drops forgotten entries anyway.
+  if (is_stopping_ || db_ == nullptr || needs_mending_) return Removal::kDone;
+  const Result<Removal> removal = removed_ < last ? RemoveNextPart(last) : FollowMerges();
+  if (!removal) return Note(removal.error());
+  return *removal;
+}
+
+Result<LevelDbLog::Removal> LevelDbLog::RemoveNextPart(Slot last) {
+  constexpr std::uint64_t kSlotsPerPart = std::uint64_t{256} * 1024;
   const Result<std::optional<Slot>> first = FirstStoredBehind(removed_);
-  if (!first) return Note(first.error());
+  if (!first) return first.error();
   if (!*first || **first > last) {
     removed_ = last;
-    return Removal::kDone;
+    // An earlier process may have ended before its merge.
+    if (!TablesHoldRemoved()) return FollowMerges();
+  } else if (Status s = RemoveUpTo(std::min(last, **first + kSlotsPerPart)); !s.ok()) {
+    return s;
   }
-  if (Status s = RemoveUpTo(std::min(last, **first + kSlotsPerPart)); !s.ok()) return Note(s);
+  if (is_stopping_) return Removal::kDone;
+  if (Status flushed = gate_->Flush(*db_); !flushed.ok()) return flushed;
+  gate_->Open();
+  if (removed_ < last) {
+    if (Status merged = ForceMerge(); !merged.ok()) return merged;
+    return Removal::kMoreLeft;
+  }
+  if (!merge_due_at_) merge_due_at_ = gate_->FlushesBegun() + detail::MergeGate::kTablesMax;
+  return FollowMerges();
+}
+
+// Under load, the merges that were postponed mostly leave nothing to force. The next snapshot must
+// not wait for them: the later its deletions come, the more the next merge has to write.
+Result<LevelDbLog::Removal> LevelDbLog::FollowMerges() {
+  if (!merge_due_at_) return Removal::kDone;
+  const bool is_idle = gate_->AwaitIdle(std::chrono::milliseconds{10});
+  if (TablesHoldRemoved()) {
+    if (!is_idle && gate_->FlushesBegun() < *merge_due_at_) return Removal::kMoreLeft;
+    if (Status merged = ForceMerge(); !merged.ok()) return merged;
+  }
+  merge_due_at_.reset();
+  PostponeMerges();
+  return Removal::kDone;
+}
+
+bool LevelDbLog::TablesHoldRemoved() const {
+  const Key begin = Key::OfSlot(group_, Slot{});
+  const Key end = Key::OfSlot(group_, removed_.next());
+  const leveldb::Range removed(SliceOf(begin.view()), SliceOf(end.view()));
+  std::uint64_t bytes = 0;
+  db_->GetApproximateSizes(&removed, 1, &bytes);
+  return bytes > 0;
+}
+
+// The gate is open.
+Status LevelDbLog::ForceMerge() {
   // From the first key on, for what an earlier process has removed and not merged.
   const Key begin = Key::OfSlot(group_, Slot{});
   const Key end = Key::OfSlot(group_, removed_);
   const leveldb::Slice first_key = SliceOf(begin.view());
   const leveldb::Slice last_key = SliceOf(end.view());
-  if (!is_stopping_) db_->CompactRange(&first_key, &last_key);
-  return removed_ < last ? Removal::kMoreLeft : Removal::kDone;
+  db_->CompactRange(&first_key, &last_key);
+  // [H1] A merge does not report the bad block that has stopped it, so read what it has left.
+  const Result<std::optional<Slot>> read = FirstStoredBehind(Slot{});
+  return read ? Status::Ok() : read.error();
+}
+
+// A log grows as large as its snapshot before it is truncated. If no merge can wait that long,
+// waiting would only make the merge longer.
+void LevelDbLog::PostponeMerges() {
+  if (snapshot_bytes_ < (detail::MergeGate::kTablesMax - 1) * options_.write_buffer_bytes)
+    gate_->Close(*db_);
 }
 
 Result<std::optional<Slot>> LevelDbLog::FirstStoredBehind(Slot slot) const {
@@ -200,24 +270,19 @@ Result<std::optional<Slot>> LevelDbLog::FirstStoredBehind(Slot slot) const {
 }
 
 // Each write is synced, as every record of the log is: the end of a log file could not be told from
-// damage otherwise (log_end.h).
+// damage otherwise (log_end.h). Slots are counted off, since an iterator would read their entries.
 Status LevelDbLog::RemoveUpTo(Slot last) {
-  constexpr std::size_t kSlotsPerWrite = 4096;
-  const Key begin = Key::OfSlot(group_, removed_.next());
-  const Key end = Key::OfSlot(group_, last);
-  const leveldb::Slice first_key = SliceOf(begin.view());
-  const leveldb::Slice last_key = SliceOf(end.view());
-  const std::unique_ptr<leveldb::Iterator> at(db_->NewIterator(CarefulReads()));
-  at->Seek(first_key);
-  while (at->Valid() && at->key().compare(last_key) <= 0) {
+  constexpr std::uint64_t kSlotsPerWrite = 4096;
+  for (Slot done = removed_; done < last;) {
+    const Result<std::optional<Slot>> first = FirstStoredBehind(done);
+    if (!first) return first.error();
+    if (!*first || **first > last) break;
+    done = std::min(last, **first + (kSlotsPerWrite - 1));
     leveldb::WriteBatch removals;
-    for (std::size_t i = 0; i < kSlotsPerWrite && at->Valid(); ++i, at->Next()) {
-      if (at->key().compare(last_key) > 0) break;
-      removals.Delete(at->key());
-    }
+    for (Slot slot = **first; slot <= done; ++slot)
+      removals.Delete(SliceOf(Key::OfSlot(group_, slot).view()));
     if (leveldb::Status s = db_->Write(Synced(), &removals); !s.ok()) return FromLevelDb(s);
   }
-  if (!at->status().ok()) return FromLevelDb(at->status());
   removed_ = last;
   return Status::Ok();
 }
@@ -319,12 +384,10 @@ std::pair<Slot, std::string> LevelDbLog::Lost() const {
   return {lost_.empty() ? Slot{} : lost_.back().second, LostInWords()};
 }
 
-// A merge of no keys begins with that.
+// If it fails, the next commit does too.
 void LevelDbLog::EndLogFile() {
   const std::shared_lock lock(reopening_);
-  const leveldb::Slice before_all_keys;
-  if (db_ != nullptr && has_logged_.exchange(false))
-    db_->CompactRange(&before_all_keys, &before_all_keys);
+  if (db_ != nullptr && has_logged_.exchange(false)) static_cast<void>(gate_->Flush(*db_));
 }
 
 // A table's line begins with " NUMBER:BYTES".

@@ -23,6 +23,10 @@
 
 namespace paxos::storage {
 
+namespace detail {
+class MergeGate;
+}
+
 // A batch and its number.
 struct NumberedBatch {
   PersistSeq seq{};
@@ -41,6 +45,7 @@ class LevelDbLog {
   // outlive the log.
   static Result<std::unique_ptr<LevelDbLog>> Open(const std::string& directory, leveldb::Env& env,
                                                   GroupId group, const StorageOptions& options);
+  ~LevelDbLog();
 
   // ---- the writer's thread (before it starts: the owner's)
 
@@ -81,7 +86,8 @@ class LevelDbLog {
   // Checks about so many bytes from `key` on, and moves that. False: it is back at the beginning.
   bool CheckSome(std::string& key, std::size_t bytes_max);
 
-  // Removes the next part of the entries that are forgotten [F1]. One thread at a time.
+  // Removes the next part of the entries that are forgotten [F1], or waits a moment for the merge
+  // that frees their space. One thread at a time.
   enum class Removal : std::uint8_t { kDone, kMoreLeft };
   Result<Removal> RemoveSomeForgotten();
   // It ends soon; the next start goes on with it.
@@ -102,6 +108,11 @@ class LevelDbLog {
   Status Write();
   [[nodiscard]] Result<std::optional<Slot>> FirstStoredBehind(Slot slot) const;
   Status RemoveUpTo(Slot last);
+  Result<Removal> RemoveNextPart(Slot last);
+  Result<Removal> FollowMerges();
+  [[nodiscard]] bool TablesHoldRemoved() const;
+  Status ForceMerge();
+  void PostponeMerges();
   Result<std::string> ReadValue(leveldb::Iterator& at, Slot slot) const;
   [[nodiscard]] bool IsLost(Slot slot) const;
   [[nodiscard]] std::string LostInWords() const;
@@ -132,6 +143,11 @@ class LevelDbLog {
   // Used again by each Commit.
   leveldb::WriteBatch writes_;
   std::string sealed_;
+
+  std::unique_ptr<detail::MergeGate> gate_;  // the Env of `db_`, and replaced with it
+  // While removed entries wait for LevelDB's own merges: at which flush the waiting ends.
+  std::optional<std::uint64_t> merge_due_at_;
+  std::atomic<std::uint64_t> snapshot_bytes_ = 0;
 };
 
 }  // namespace paxos::storage

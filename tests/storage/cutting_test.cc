@@ -5,6 +5,7 @@
 #include <chrono>
 #include <filesystem>
 #include <functional>
+#include <future>
 #include <memory>
 #include <string>
 #include <thread>
@@ -36,10 +37,12 @@ class SteeredFileSystem final : public WrappedFileSystem {
   std::atomic<std::uint64_t> free = 1000 * kMiB;
   std::atomic<int> tables = 0;      // that were synced
   std::atomic<int> held_table = 0;  // the sync of this one waits
+  std::atomic<std::uint64_t> written = 0;
   std::atomic<bool> syncs_fail = false;
 
  private:
   Status Around(const Intent& intent, const std::function<Status()>& act) override {
+    written += intent.bytes.size();
     if (intent.call != Call::kSync) return act();
     if (intent.path.ends_with(".ldb")) {
       const int table = ++tables;
@@ -53,6 +56,9 @@ class CuttingTest : public testing::Test {
  protected:
   void SetUp() override {
     ASSERT_TRUE(InitDirectory(directory_, kIdentity, kGroup, files_).ok());
+    Open();
+  }
+  void Open() {
     auto storage = OpenNode(directory_, loop_.post(), files_, StorageOptions{});
     ASSERT_TRUE(storage.has_value()) << storage.error().ToString();
     storage_ = *std::move(storage);
@@ -77,6 +83,18 @@ class CuttingTest : public testing::Test {
   void Cut() {
     ASSERT_TRUE(Save());
     storage_->NameSnapshot({events_.saved[0], events_.saved[0].mark}, ++seq_);
+  }
+  // Returns once the room is back, and the removal has had the turn in which it notices that.
+  void CutAllBut16() {
+    ASSERT_TRUE(Save());
+    storage_->NameSnapshot({events_.saved[0], Slot{slot_ - 16}}, ++seq_);
+    ASSERT_TRUE(ComesTrue([&] { return DatabaseBytes() < 18 * kMiB; })) << DatabaseBytes();
+    for (int turn = 0; turn < 2; ++turn) {
+      const auto done = std::make_shared<std::promise<void>>();
+      const std::future<void> future = done->get_future();
+      storage_->DoInBackground([done] { done->set_value(); });
+      future.wait();
+    }
   }
   [[nodiscard]] bool Has(const std::string& file) const {
     return std::filesystem::exists(directory_ + "/snapshots/" + file);
@@ -108,6 +126,26 @@ TEST_F(CuttingTest, TheRoomComesBackWithoutFurtherWrites) {
   EXPECT_TRUE(ComesTrue([&] { return DatabaseBytes() < 5 * kMiB; })) << DatabaseBytes();
 }
 
+// Once to the log file, once to a table, and the entries that stay once more.
+TEST_F(CuttingTest, EntriesThatAreAboutToBeDeletedAreNotRewritten) {
+  for (int round = 0; round < 2; ++round) {
+    files_.written = 0;
+    WriteSlots(70);
+    CutAllBut16();
+    EXPECT_LT(files_.written, (2 * 70 + 16 + 10) * kMiB);
+  }
+}
+
+TEST_F(CuttingTest, SlotsThatWereNeverStoredAreNotDeletedOneByOne) {
+  WriteSlots(8);
+  storage_->ReceiveSnapshot(Describe(SnapshotInfo{Slot{1'000'000'000}}, "state"), 0, "state");
+  ASSERT_TRUE(loop_.RunUntil([&] { return !events_.saved.empty(); }));
+  files_.written = 0;
+  storage_->NameSnapshot({events_.saved[0], events_.saved[0].mark}, ++seq_);
+  EXPECT_TRUE(ComesTrue([&] { return DatabaseBytes() < 2 * kMiB; })) << DatabaseBytes();
+  EXPECT_LT(files_.written, 10 * kMiB);
+}
+
 // [D2]
 TEST_F(CuttingTest, ASyncThatFailsDuringTheMergeIsReported) {
   WriteSlots(4);
@@ -120,6 +158,21 @@ TEST_F(CuttingTest, ASyncThatFailsDuringTheMergeIsReported) {
   files_.held_table = 0;
   EXPECT_TRUE(events_.failed());
   EXPECT_LT(events_.durable(), seq_);
+}
+
+TEST_F(CuttingTest, AStartMakesUpForAMergeThatWasCutShort) {
+  WriteSlots(8);
+  const int merged = files_.tables + 10;  // the table of what was in memory takes nine syncs
+  files_.held_table = merged;
+  Cut();
+  ASSERT_TRUE(ComesTrue([&] { return files_.tables == merged; }));
+  files_.syncs_fail = true;
+  files_.held_table = 0;
+  storage_.reset();
+  files_.syncs_fail = false;
+  ASSERT_GT(DatabaseBytes(), 8 * kMiB);
+  Open();
+  EXPECT_TRUE(ComesTrue([&] { return DatabaseBytes() < 3 * kMiB; })) << DatabaseBytes();
 }
 
 TEST_F(CuttingTest, ATightDiskTakesTheSnapshotThatWillFreeIt) {

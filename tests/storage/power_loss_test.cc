@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "paxos/random.h"
@@ -66,12 +67,15 @@ class PowerLossTest : public testing::Test {
 
   // One life of the storage: some batches awaited, some not.
   void Live(std::size_t batches, std::size_t entry_bytes, const StorageOptions& options) {
+    Live(std::vector(batches, entry_bytes), options);
+  }
+  void Live(const std::vector<std::size_t>& entry_bytes, const StorageOptions& options) {
     auto storage = OpenNode(directory_, loop_.post(), files_, options);
     ASSERT_TRUE(storage.has_value()) << storage.error().ToString();
     (*storage)->Start(events_);
-    for (std::size_t i = 0; i < batches; ++i) {
+    for (std::size_t i = 0; i < entry_bytes.size(); ++i) {
       const std::uint64_t slot = 2 * batches_.size() + 1;
-      batches_.push_back(AcceptSlots(slot, slot + 1, entry_bytes));
+      batches_.push_back(AcceptSlots(slot, slot + 1, entry_bytes[i]));
       const PersistSeq seq{batches_.size()};
       (*storage)->Write(batches_.back(), seq);
       if (i % 3 == 2) {
@@ -124,6 +128,10 @@ class PowerLossTest : public testing::Test {
     ASSERT_TRUE(storage.has_value()) << moment << ": " << storage.error().ToString();
     const auto state = (*storage)->Recover();
     ASSERT_GE(state->persisted, reported) << moment;
+    // [N2] Only a write that is there in part may raise a doubt.
+    const bool may_doubt = unsynced == Unsynced::kTorn || unsynced == Unsynced::kReordered ||
+                           unsynced == Unsynced::kGarbage;
+    ASSERT_TRUE(may_doubt || !(*storage)->IsInDoubt()) << moment;
     ASSERT_EQ(ReadAll(**storage, *state), expected_.at(state->persisted.value())) << moment;
     if (!namings_.empty()) CheckSnapshots(**storage, state->snapshot, copy, moment);
     furthest_ = std::max(furthest_, state->persisted);
@@ -194,6 +202,15 @@ TEST_F(PowerLossTest, LosesNothingReportedWithoutZeroedLogFiles) {
   LosePowerEverywhere();
 }
 
+TEST_F(PowerLossTest, LosesNothingReportedWhileTheZerosAheadStopAndResume) {
+  StorageOptions options = SmallFiles();
+  options.write_buffer_bytes = 4 << 20;
+  std::vector<std::size_t> entry_bytes(18, 1500);
+  entry_bytes[2] = 600'000;
+  Live(entry_bytes, options);
+  LosePowerEverywhere();
+}
+
 // ---- snapshots [F1] -------------------------------------------------------------------------
 
 // Saves its state, forgets what that covers, and gets a peer's in parts.
@@ -207,9 +224,10 @@ class SnapshotPowerLossTest : public PowerLossTest {
     storage_->Start(events_);
   }
 
-  void WriteSlots(std::uint64_t first, std::uint64_t last) {
+  void WriteSlots(std::uint64_t first, std::uint64_t last, std::size_t padding = 0) {
     for (std::uint64_t slot = first; slot <= last; ++slot) {
-      batches_.push_back({LearnedRecord{Slot{slot}, EntryOf("command " + std::to_string(slot))},
+      batches_.push_back({LearnedRecord{Slot{slot}, EntryOf("command " + std::to_string(slot) +
+                                                            std::string(padding, '.'))},
                           ChosenMarkRecord{Slot{slot}}});
       storage_->Write(batches_.back(), PersistSeq{batches_.size()});
     }
@@ -258,6 +276,17 @@ TEST_F(SnapshotPowerLossTest, NoStepOfSavingOrInstallingLosesAnything) {
   Receive(40, std::string(50'000, 'b'), 20'000);
   WriteSlots(41, 45);
   ASSERT_TRUE(loop_.RunUntil([&] { return events_.durable() == PersistSeq{batches_.size()}; }));
+  storage_.reset();
+  LosePowerEverywhere();
+}
+
+// Each long entry fills a write buffer.
+TEST_F(SnapshotPowerLossTest, NoStepOfAPostponedMergeLosesAnything) {
+  WriteSlots(1, 4, 66'000);
+  const std::string first_table = directory_ + "/db/000005.ldb";
+  ASSERT_TRUE(std::filesystem::exists(first_table));
+  Save(3, "state", 3);
+  while (std::filesystem::exists(first_table)) std::this_thread::yield();
   storage_.reset();
   LosePowerEverywhere();
 }

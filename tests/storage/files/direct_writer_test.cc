@@ -21,7 +21,8 @@ class DirectWriterTest : public testing::Test {
   const std::string path_ = testing::TempDir() + "quorate-direct-" + std::to_string(::getpid());
 };
 
-// Short writes go past the cache. Long ones, the zeros and the reads go through it.
+// Most writes go past the cache. Long ones into zeros and the reads go through it. The longest
+// record stops the zeros for a while.
 TEST_F(DirectWriterTest, ALogHasEveryByteThatWasAppendedAndZerosBehind) {
   DurableFiles all;
   DurableFile log(*FileSystem::Posix().Create(path_), {.zeroed_step = 256 * 1024}, all);
@@ -31,11 +32,12 @@ TEST_F(DirectWriterTest, ALogHasEveryByteThatWasAppendedAndZerosBehind) {
     const std::size_t to_next_block = File::kBlockBytes - appended.size() % File::kBlockBytes;
     const std::size_t size =
         nth % 9 == 0 ? to_next_block : 1 + random.Next() % (nth % 10 == 0 ? 100'000 : 3000);
-    const std::string record(size, static_cast<char>('a' + nth % 26));
+    const std::string record(nth == 50 ? 3'000'000 : size, static_cast<char>('a' + nth % 26));
     ASSERT_TRUE(log.Append(record).ok() && log.Sync().ok());
     appended += record;
     if (nth % 7 != 0 && nth != 149) continue;
     const std::string stored = *ReadFile(path_);
+    ASSERT_EQ(stored.size() % File::kBlockBytes, 0U) << nth;
     ASSERT_TRUE(stored.starts_with(appended)) << nth;
     ASSERT_EQ(stored.find_first_not_of('\0', appended.size()), std::string::npos) << nth;
   }

@@ -106,6 +106,13 @@ class MendingTest : public testing::Test {
     return events_->saved.at(0);
   }
 
+  // The slots are then in four tables and the log file, and their merge waits for a cut.
+  void PostponeAMerge() {
+    options_.write_buffer_bytes = 256 * 1024;
+    ASSERT_TRUE(Reopen().ok());
+    WriteSlots(1, 230);
+  }
+
   [[nodiscard]] fs::path FileOf(const std::string& extension) const {
     for (const auto& file : fs::directory_iterator(directory_ + "/db"))
       if (file.path().extension() == extension) return file;
@@ -293,6 +300,34 @@ TEST_F(MendingTest, ACutThatMeetsABadBlockGoesOn) {
   EXPECT_EQ(storage_->ReadChosen(Slot{21}, Slot{34}, 1 << 20)->size(), 14U);
 }
 
+TEST_F(MendingTest, AStorageStopsWhileAMergeIsPostponed) {
+  PostponeAMerge();
+  ASSERT_EQ(Reopen(), Status::Ok());
+  EXPECT_EQ(storage_->ReadChosen(Slot{3}, Slot{229}, 2 << 20)->size(), 227U);
+}
+
+TEST_F(MendingTest, H1_AStorageMendsWhileAMergeIsPostponed) {
+  PostponeAMerge();
+  fs::remove(directory_ + "/db/CURRENT");
+  ASSERT_EQ(Reopen(), Status::Ok());
+  EXPECT_EQ(storage_->ReadChosen(Slot{3}, Slot{229}, 2 << 20)->size(), 227U);
+}
+
+// The cut itself reads only the entries of its last megabyte.
+TEST_F(MendingTest, H1_ABadBlockThatOnlyTheMergeOfACutReadsIsToldAndCostsNothing) {
+  options_.write_buffer_bytes = 4 << 20;
+  ASSERT_TRUE(Reopen().ok());
+  WriteSlots(1, 30, 100'000);
+  ASSERT_TRUE(Reopen().ok());
+  Spoil("command of slot 5.");
+  CutAt(25, "state");
+  AwaitDamage();
+  WriteSlots(31, 35);
+  options_.heals = false;
+  ASSERT_EQ(Reopen(), Status::Ok());
+  EXPECT_EQ(storage_->ReadChosen(Slot{26}, Slot{34}, 1 << 20)->size(), 9U);
+}
+
 TEST_F(MendingTest, TheBackgroundCheckFindsABadBlockThatNobodyReads) {
   WriteSlots(1, 30);
   options_.check_interval = std::chrono::milliseconds{1};
@@ -373,6 +408,31 @@ TEST_F(MendingTest, N2_ABadLastRecordLeavesADoubtUntilItIsEnded) {
   storage_->EndDoubt();
   ASSERT_TRUE(Reopen().ok());
   EXPECT_FALSE(storage_->IsInDoubt());
+}
+
+TEST_F(MendingTest, N2_ABadLastRecordIsNoticedWithAndWithoutZerosAhead) {
+  options_.write_buffer_bytes = 4 << 20;
+  options_.log_step_bytes = 1 << 20;
+  PutAside();
+  // The log's last record is large, or small without zeros ahead, or small with zeros again.
+  for (const std::uint64_t last : {2U, 3U, 20U}) {
+    for (const bool is_spoiled : {false, true}) {
+      SCOPED_TRACE(last);
+      PutBack();
+      batches_.clear();
+      ASSERT_TRUE(Reopen().ok());
+      for (std::uint64_t slot = 1; slot <= last; ++slot)
+        WriteSlots(slot, slot, slot == 2 ? 1'300'000 : 1000);
+      storage_.reset();
+      const std::string log = BytesOf(FileOf(".log"));
+      EXPECT_EQ(log.size() == 2 * options_.log_step_bytes, last == 20);
+      spoiling::Overwrite(directory_ + "/anchor", 0, BytesOf(aside_ + "/anchor"));
+      if (is_spoiled) FlipBit(FileOf(".log"), log.find_last_not_of('\0'));
+      ASSERT_EQ(Reopen(), Status::Ok());
+      EXPECT_EQ(storage_->IsInDoubt(), is_spoiled);
+      EXPECT_EQ(recovered_.persisted, PersistSeq{is_spoiled ? last - 1 : last});
+    }
+  }
 }
 
 TEST_F(MendingTest, H1_ACleanStopMendsWhatTheCheckHasNotSeenYet) {
