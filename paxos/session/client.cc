@@ -31,10 +31,6 @@ std::size_t PayloadBytes(const SessionRequestBody& body) {
   return 0;
 }
 
-Status Invalid(const char* option, const char* why) {
-  return {ErrorCode::kInvalidArgument, std::string(option) + ": " + why};
-}
-
 // It was not executed, so it may be sent with other news.
 void ForgetAnswered(ClientCall& call) {
   if (auto* request = std::get_if<SessionCall>(&call.body)) request->answered_below = 0;
@@ -64,39 +60,6 @@ std::optional<CallId> OldestSentQuestion(CallTable& calls) {
 }
 
 }  // namespace
-
-const char* Name(CallFailure failure) {
-  switch (failure) {
-    case CallFailure::kTimedOut:
-      return "timed out";
-    case CallFailure::kCancelled:
-      return "cancelled";
-    case CallFailure::kSessionLost:
-      return "session lost";
-    case CallFailure::kNoSession:
-      return "no session";
-    case CallFailure::kUnreachable:
-      return "unreachable";
-    case CallFailure::kOverloaded:
-      return "overloaded";
-    case CallFailure::kRefused:
-      return "refused";
-  }
-  return "?";
-}
-
-Status SessionClientOptions::Validate() const {
-  if (endpoints.empty()) return Invalid("endpoints", "at least one is needed");
-  if (epsilon < Duration{0}) return Invalid("epsilon", "must not be negative");
-  if (wait_check_interval <= Duration{0}) return Invalid("wait_check_interval", "must be positive");
-  if (connect_timeout <= Duration{0}) return Invalid("connect_timeout", "must be positive");
-  if (answer_timeout <= Duration{0}) return Invalid("answer_timeout", "must be positive");
-  if (backoff_min <= Duration{1}) return Invalid("backoff_min", "must be positive");
-  if (backoff_max < backoff_min) return Invalid("backoff_max", "is below backoff_min");
-  if (window == 0) return Invalid("window", "must be positive");
-  if (calls_max == 0) return Invalid("calls_max", "must be positive");
-  return Status::Ok();
-}
 
 SessionClient::SessionClient(const SessionClientOptions& options, CalledService service)
     : options_(options),

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "paxos/session/client.h"
-
 namespace paxos::detail {
 
 bool Ensures::NeedRenewal(Instant now, const ClientValidity& validity) const {

@@ -8,13 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/session/client/ended_call.h"
 #include "paxos/session/client_calls.h"
 #include "paxos/session/client_validity.h"
-
-namespace paxos {
-struct CallError;
-struct EndedCall;
-}  // namespace paxos
 
 namespace paxos::detail {
 
