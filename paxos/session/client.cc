@@ -20,43 +20,10 @@ Instant DeadlineAfter(Instant now, std::optional<Duration> timeout) {
   return timeout ? now + *timeout : kNever;
 }
 
-bool IsOfSession(const SessionRequestBody& body) {
-  return std::holds_alternative<SessionCall>(body) || std::holds_alternative<CancelCall>(body) ||
-         std::holds_alternative<KeepAlive>(body);
-}
-
 std::size_t PayloadBytes(const SessionRequestBody& body) {
   if (const auto* call = std::get_if<SessionCall>(&body)) return call->payload.size();
   if (const auto* question = std::get_if<Question>(&body)) return question->payload.size();
   return 0;
-}
-
-// It was not executed, so it may be sent with other news.
-void ForgetAnswered(ClientCall& call) {
-  if (auto* request = std::get_if<SessionCall>(&call.body)) request->answered_below = 0;
-  if (auto* request = std::get_if<CancelCall>(&call.body)) request->answered_below = 0;
-}
-
-// The window of seqs cannot move past a call that rests.
-void ShortenRestsOfLongCalls(CallTable& calls, Instant latest) {
-  for (const auto& [id, call] : calls.all()) {
-    if (call.stage == CallStage::kResting && call.length() > 0 && call.act_at > latest)
-      calls.SetStage(id, CallStage::kResting, latest);
-  }
-}
-
-// The server that had no room has gone, or leads no more. One that was only slow is still loaded.
-void EndLongRests(CallTable& calls, LinkId link) {
-  for (const auto& [id, call] : calls.all()) {
-    if (call.stage == CallStage::kResting && call.length() > 0 && call.refused_on == link)
-      calls.SetStage(id, CallStage::kReady);
-  }
-}
-
-std::optional<CallId> OldestSentQuestion(CallTable& calls) {
-  for (const auto& [id, call] : calls.all())
-    if (call.stage == CallStage::kSent && std::holds_alternative<Question>(call.body)) return id;
-  return std::nullopt;
 }
 
 }  // namespace
@@ -69,7 +36,8 @@ SessionClient::SessionClient(const SessionClientOptions& options, CalledService 
                               options.backoff_max, options.answer_timeout / 10,
                               options.learns_endpoints},
             random_.Next()),
-      validity_(options.drift, options.epsilon) {
+      validity_(options.drift, options.epsilon),
+      retries_(options) {
   PAXOS_CHECK("CLIENT", options.Validate().ok(), options.Validate());
 }
 
@@ -101,7 +69,7 @@ CallId SessionClient::Close(Instant now, std::optional<Duration> timeout) {
   EndSessionCalls(CallFailure::kNoSession, "the session was closed");
   validity_.Close();
   // Full or not: it gives back.
-  return Enqueue(now, ClientCall{CloseSession{*validity_.id()}}, timeout);
+  return calls_.Enqueue(ClientCall{CloseSession{*validity_.id()}}, DeadlineAfter(now, timeout));
 }
 
 CallId SessionClient::Call(Instant now, std::string payload, WhenLate when_late,
@@ -115,7 +83,7 @@ CallId SessionClient::Call(Instant now, std::string payload, WhenLate when_late,
 bool SessionClient::CallUnheard(std::string payload) {
   PAXOS_CHECK("CLIENT", payload.size() <= service_.payload_bytes_max, payload.size());
   if (!validity_.IsOpen()) return false;
-  SubmitQuietly(SessionCall{{}, 0, 0, std::move(payload)}, CallStage::kHeld);
+  calls_.SubmitQuietly(SessionCall{{}, 0, 0, std::move(payload)}, CallStage::kHeld);
   return true;
 }
 
@@ -126,7 +94,7 @@ CallId SessionClient::Ask(Instant now, std::string payload, std::optional<Durati
 void SessionClient::StopAsking(CallId question) {
   const ClientCall* call = calls_.Find(question);
   if (call != nullptr && std::holds_alternative<Question>(call->body))
-    Complete(question, CallError{CallFailure::kCancelled, "withdrawn"});
+    calls_.Complete(question, CallError{CallFailure::kCancelled, "withdrawn"});
 }
 
 CallId SessionClient::Ensure(Instant now, Duration min_remaining, std::optional<Duration> timeout) {
@@ -150,31 +118,11 @@ CallId SessionClient::Submit(Instant now, ClientCall&& call, std::optional<Durat
   }
   if (calls_.size() >= options_.calls_max)
     return Fail(CallFailure::kOverloaded, "this client has too many calls pending");
-  return Enqueue(now, std::move(call), timeout);
-}
-
-CallId SessionClient::Enqueue(Instant now, ClientCall&& call, std::optional<Duration> timeout) {
-  const CallId id = calls_.NextId();
-  call.stage = IsOfSession(call.body) ? CallStage::kHeld : CallStage::kReady;
-  call.deadline = DeadlineAfter(now, timeout);
-  calls_.Add(id, std::move(call));
-  return id;
-}
-
-// A call of the client's own, which nobody waits for.
-CallId SessionClient::SubmitQuietly(SessionRequestBody body, CallStage stage) {
-  const CallId id = calls_.NextId();
-  ClientCall call{std::move(body)};
-  call.stage = stage;
-  call.audience = Audience::kNobody;
-  calls_.Add(id, std::move(call));
-  return id;
+  return calls_.Enqueue(std::move(call), DeadlineAfter(now, timeout));
 }
 
 CallId SessionClient::Fail(CallFailure why, std::string message) {
-  const CallId id = calls_.NextId();
-  ended_.push_back({id, CallError{why, std::move(message)}});
-  return id;
+  return calls_.Fail(why, std::move(message));
 }
 
 CallId SessionClient::FailForLackOfSession(Instant now) {
@@ -183,56 +131,15 @@ CallId SessionClient::FailForLackOfSession(Instant now) {
   return Fail(CallFailure::kNoSession, "no session is open");
 }
 
-// S14. What was never sent can simply be dropped; else only the cluster knows who was first, the
-// answer or the cancel.
 void SessionClient::Withdraw(Instant now, CallId id, Withdrawal why) {
-  ClientCall* call = calls_.Find(id);
-  if (call == nullptr || !call->MayBeWithdrawn() || call->audience == Audience::kNobody) return;
-  if (call->withdrawal != Withdrawal::kNone) return;
-  call->withdrawal = why;
-  calls_.SetDeadline(id, kNever);
-  if (call->seq() == 0) return CompleteWithdrawn(id);
-  if (!call->refusal) SubmitQuietly(CancelCall{{}, 0, 0, call->seq()}, CallStage::kReady);
-  if (validity_.state(now) != SessionState::kSafe) CompleteUnsure(id);
+  if (calls_.Withdraw(id, why) && validity_.state(now) != SessionState::kSafe)
+    calls_.CompleteUnsure(id);
 }
 
 // ---- completing -----------------------------------------------------------------------------
 
-std::vector<EndedCall> SessionClient::TakeEnded() { return detail::TakeLeavingRoom(ended_); }
-
-void SessionClient::Tell(CallId id, CallEnd end) {
-  if (calls_.Find(id)->audience == Audience::kUser) ended_.push_back({id, std::move(end)});
-}
-
-void SessionClient::Complete(CallId id, CallEnd end) {
-  if (renewal_ == id) renewal_.reset();
-  Tell(id, std::move(end));
-  calls_.Remove(id);
-}
-
-// Its user hears of what nobody waits for as well: it may have to be undone.
-void SessionClient::CompleteAnswered(CallId id, const CallAnswered& answered) {
-  if (renewal_ == id) return Complete(id, answered);
-  ClientCall& call = *calls_.Find(id);
-  ended_.push_back({id, answered, call.audience,
-                    std::move(std::get<SessionCall>(call.body).payload), call.when_late});
-  calls_.Remove(id);
-}
-
-void SessionClient::CompleteWithdrawn(CallId id) {
-  if (const std::optional<std::string>& refusal = calls_.Find(id)->refusal)
-    return Complete(id, CallError{CallFailure::kRefused, *refusal});
-  const bool timed_out = calls_.Find(id)->withdrawal == Withdrawal::kTimedOut;
-  Complete(id, timed_out ? CallError{CallFailure::kTimedOut, "not granted in time"}
-                         : CallError{CallFailure::kCancelled, "withdrawn"});
-}
-
-// The caller hears that nothing is certain; the call itself goes on, and an answer that turns up is
-// one that nobody waits for (S14).
-void SessionClient::CompleteUnsure(CallId id) {
-  Tell(id, CallError{CallFailure::kSessionLost,
-                     "no server confirmed the session in time, nor that the wait was over"});
-  calls_.Find(id)->audience = Audience::kNobody;
+std::vector<EndedCall> SessionClient::TakeEnded() {
+  return detail::TakeLeavingRoom(calls_.ended());
 }
 
 void SessionClient::LoseSession() {
@@ -241,14 +148,9 @@ void SessionClient::LoseSession() {
 }
 
 void SessionClient::EndSessionCalls(CallFailure why, const std::string& message) {
-  std::vector<CallId> ended;
-  for (const auto& [id, call] : calls_.all()) {
-    if (IsOfSession(call.body)) ended.push_back(id);
-  }
-  for (CallId id : ended) Complete(id, CallError{why, message});
-  ensures_.EndAll(CallError{why, message}, ended_);
+  calls_.CompleteAllOfSession({why, message});
+  ensures_.EndAll(CallError{why, message}, calls_.ended());
   keep_alives_.Abandon();
-  renewal_.reset();
 }
 
 // ---- time and connections -------------------------------------------------------------------
@@ -271,7 +173,7 @@ void SessionClient::BeginConnection(LinkId link, std::optional<detail::ServerKin
 void SessionClient::OnDisconnected(Instant now, LinkId link) {
   if (!link_.IsCurrent(link)) return;
   link_.Leave(now);
-  EndLongRests(calls_, link_.id());
+  detail::Retries::EndLongRests(calls_, link_.id());
   ForgetConnection();
 }
 
@@ -296,13 +198,13 @@ void SessionClient::Advance(Instant now) {
   if (ties_.is_at_older_server() && link_.IsUp()) AvoidOlderServer(now);
   while (const std::optional<CallId> due = calls_.FirstDue(now)) OnAlarm(now, *due);
   ReportState(now);
-  if (!ensures_.empty()) ensures_.EndHopeless(now, validity_, ended_);
+  if (!ensures_.empty()) ensures_.EndHopeless(now, validity_, calls_.ended());
   RenewIfDue(now);
   if (WantsServer()) {
     if (std::optional<Connect> connect = link_.Attempt(now)) output_.connect = *std::move(connect);
   }
   if (link_.IsUp()) SendReady(now);
-  if (!ensures_.empty()) ensures_.EndDue(now, validity_, ended_);
+  if (!ensures_.empty()) ensures_.EndDue(now, validity_, calls_.ended());
 }
 
 bool SessionClient::WantsServer() const {
@@ -320,7 +222,7 @@ void SessionClient::LeaveServer(Instant now) {
 // has no identity: the next one is a new one, with a sending of its own (S01).
 void SessionClient::ForgetConnection() {
   output_.send.clear();
-  busy_until_ = Instant::min();
+  retries_.OnConnectionEnded();
   if (const std::optional<CallId> keep_alive = keep_alives_.Abandon()) calls_.Remove(*keep_alive);
   calls_.SendAllAgain();
 }
@@ -331,13 +233,7 @@ void SessionClient::ReportState(Instant now) {
   const std::optional<StateChange> change = validity_.TakeChange(now);
   if (!change) return;
   output_.states.push_back(*change);
-  if (change->to != SessionState::kJeopardy) return;
-  std::vector<CallId> unsure;
-  for (const auto& [id, call] : calls_.all()) {
-    if (call.withdrawal != Withdrawal::kNone && call.audience == Audience::kUser)
-      unsure.push_back(id);
-  }
-  for (CallId id : unsure) CompleteUnsure(id);
+  if (change->to == SessionState::kJeopardy) calls_.GiveUpWithdrawals();
 }
 
 Instant SessionClient::NextKeepAlive() const {
@@ -355,9 +251,9 @@ void SessionClient::RenewIfDue(Instant now) {
   const bool lacks = !ensures_.empty() && ensures_.NeedRenewal(now, validity_);
   const bool asks_early = lacks && !may_call_ && now >= keep_alives_.earliest();
   if (link_.IsUp() && (asks_early || now >= NextKeepAlive()))
-    keep_alives_.OnMade(SubmitQuietly(KeepAlive{*validity_.id()}, CallStage::kReady));
-  if (lacks && may_call_ && !renewal_)
-    renewal_ = SubmitQuietly(SessionCall{{}, 0, 0, service_.no_effect}, CallStage::kHeld);
+    keep_alives_.OnMade(calls_.SubmitQuietly(KeepAlive{*validity_.id()}, CallStage::kReady));
+  if (lacks && may_call_ && !calls_.Contains(renewal_))
+    renewal_ = calls_.SubmitQuietly(SessionCall{{}, 0, 0, service_.no_effect}, CallStage::kHeld);
 }
 
 // Keep-alives go at any time: their answers are gathered, so they tell little about a server, and a
@@ -370,8 +266,7 @@ void SessionClient::SendReady(Instant now) {
     if (!next) return;
     const std::uint64_t seq = calls_.next_seq();
     SendOne(now, *next);
-    if (calls_.next_seq() != seq && seq % (options_.window / 2 + 1) == 0)
-      ShortenRestsOfLongCalls(calls_, now + options_.backoff_max);
+    if (calls_.next_seq() != seq) retries_.OnSeqTaken(now, seq, calls_);
     link_.OnCall(now);
   }
 }
@@ -382,20 +277,9 @@ std::optional<CallId> SessionClient::NextToSend() const {
   return validity_.IsOpen() && has_room ? calls_.FirstHeld() : std::nullopt;
 }
 
-// A call that is sent again is the same to the byte: were it larger, a server could refuse now what
-// another has let in. What it says of earlier calls is still true then.
 void SessionClient::SendOne(Instant now, CallId id) {
   ClientCall& call = *calls_.Find(id);
-  const auto fill_in = [&](auto& request) {
-    if (request.answered_below > 0) return;
-    if (request.seq == 0) request.seq = calls_.TakeSeq();
-    request.session = *validity_.id();
-    CallTable::Answered answered = calls_.TakeAnswered(request.seq, options_.window);
-    request.answered_below = answered.answered_below;
-    request.unanswered = std::move(answered.unanswered);
-  };
-  if (auto* request = std::get_if<SessionCall>(&call.body)) fill_in(*request);
-  if (auto* cancel = std::get_if<CancelCall>(&call.body)) fill_in(*cancel);
+  calls_.Number(call, validity_.id(), options_.window);
   if (!call.first_sent) call.first_sent = now;  // [S01]
   if (!call.tried_since) call.tried_since = now;
   ++call.sendings;
@@ -403,19 +287,12 @@ void SessionClient::SendOne(Instant now, CallId id) {
   calls_.SetStage(id, CallStage::kSent, now + PatienceFor(call));
 }
 
-// A server with a queue that is longer than this would never answer anybody if it did not grow.
-// Keep-alives are gathered for up to a second, perhaps behind a round that is on its way. A session
-// that this client keeps alive has no more than a third of its TTL for one; one that another
-// process calls through is asked about when the user wants to know, and the answer may take its
-// time.
+// A session that this client keeps alive has no more than a third of its TTL for a keep-alive. One
+// that another process calls through is asked about when the user wants to know, and the answer may
+// take its time.
 Duration SessionClient::PatienceFor(const ClientCall& call) const {
-  constexpr Duration kGathering = std::chrono::seconds{2};
-  const auto doubled = [](Duration patience, std::uint32_t timeouts) {
-    return patience * (1 << std::min<std::uint32_t>(timeouts, 3));
-  };
-  if (!std::holds_alternative<KeepAlive>(call.body))
-    return doubled((1 + call.length()) * options_.answer_timeout, call.timeouts);
-  const Duration patience = doubled(kGathering + options_.answer_timeout, keep_alives_.timeouts());
+  if (!std::holds_alternative<KeepAlive>(call.body)) return retries_.PatienceFor(call);
+  const Duration patience = retries_.PatienceForKeepAlive(keep_alives_.timeouts());
   return may_call_ ? std::min<Duration>(validity_.ttl() / 3, patience) : patience;
 }
 
@@ -425,10 +302,7 @@ Duration SessionClient::PatienceFor(const ClientCall& call) const {
 void SessionClient::TieSession(const detail::Tie& tie) {
   TieIfConfirmed();
   acknowledged_elsewhere_ = Instant::min();
-  std::set<SessionId> closing;
-  for (const auto& [id, call] : calls_.all())
-    if (const auto* close = std::get_if<CloseSession>(&call.body)) closing.insert(close->session);
-  GiveUpClosing(ties_.Begin(tie, std::move(closing)));
+  calls_.GiveUpClosing(ties_.Begin(tie, calls_.ClosingSessions()));
   if (link_.IsUp()) ties_.SendIfDue(output_.send);
 }
 
@@ -444,25 +318,13 @@ void SessionClient::AvoidOlderServer(Instant now) {
   const std::set<SessionId> beyond = ties_.BeyondOlderServer();
   if (beyond.empty()) return;
   const bool is_open = validity_.IsOpen() && beyond.contains(*validity_.id());
-  const bool is_closing = std::ranges::any_of(calls_.all(), [&](const auto& each) {
-    const auto* close = std::get_if<CloseSession>(&each.second.body);
-    return close != nullptr && beyond.contains(close->session);
-  });
+  const bool is_closing = std::ranges::any_of(
+      calls_.ClosingSessions(), [&](SessionId each) { return beyond.contains(each); });
   if (!is_open && !is_closing) return;
   if (!only_older_since_) only_older_since_ = now;
   if (now - *only_older_since_ < validity_.ttl()) return LeaveServer(now);
   if (is_open) LoseSession();
-  GiveUpClosing(beyond);
-}
-
-void SessionClient::GiveUpClosing(const std::set<SessionId>& sessions) {
-  std::vector<CallId> closes;
-  for (const auto& [id, call] : calls_.all()) {
-    const auto* close = std::get_if<CloseSession>(&call.body);
-    if (close != nullptr && sessions.contains(close->session)) closes.push_back(id);
-  }
-  for (const CallId id : closes)
-    Complete(id, CallError{CallFailure::kUnreachable, "the session is left to expire"});
+  calls_.GiveUpClosing(beyond);
 }
 
 // ---- alarms ---------------------------------------------------------------------------------
@@ -473,10 +335,10 @@ void SessionClient::OnAlarm(Instant now, CallId id) {
   const bool is_on_its_way = call.stage == CallStage::kSent;
   if (!is_on_its_way) return calls_.SetStage(id, CallStage::kReady);
   if (keep_alives_.call() == id) keep_alives_.OnTimedOut();
-  if (now < busy_until_) {
+  if (now < retries_.busy_until()) {
     // [T1] Log time runs on, so the session needs further keep-alives, answered or not.
     if (keep_alives_.call() == id) return calls_.Remove(*keep_alives_.Abandon());
-    return calls_.SetStage(id, CallStage::kSent, busy_until_);
+    return calls_.SetStage(id, CallStage::kSent, retries_.busy_until());
   }
   calls_.NoteTimeouts();
   LeaveServer(now);
@@ -489,13 +351,13 @@ void SessionClient::OnDeadline(Instant now, CallId id) {
   const bool goes_on = std::holds_alternative<SessionCall>(call.body);
   const bool was_opening = opening_ == id;
   calls_.SetDeadline(id, kNever);
-  Tell(id, CallError{CallFailure::kUnreachable, "no answer in time"});
+  calls_.Tell(id, CallError{CallFailure::kUnreachable, "no answer in time"});
   if (goes_on) {
     call.audience = Audience::kNobody;
     return;
   }
   // A busy server would still run the question, and may hang in it.
-  const bool leaves = now < busy_until_ && OldestSentQuestion(calls_) == id;
+  const bool leaves = now < retries_.busy_until() && calls_.OldestSentQuestion() == id;
   calls_.Remove(id);
   if (leaves) {
     LeaveServer(now);
@@ -527,7 +389,7 @@ void SessionClient::On(Instant now, CallId id, const CommandResult& result) {
   if (std::holds_alternative<SessionCall>(body)) return OnCallResult(now, id, result.result);
   if (std::holds_alternative<CancelCall>(body)) return OnCancelResult(now, id, result.result);
   // It was closed by this request, an earlier sending of it, or time: there is no more to do.
-  if (std::holds_alternative<CloseSession>(body)) return Complete(id, SessionClosed{});
+  if (std::holds_alternative<CloseSession>(body)) return calls_.Complete(id, SessionClosed{});
   LeaveServer(now);
 }
 
@@ -555,7 +417,7 @@ void SessionClient::NoteWaiting(CallId id) {
 void SessionClient::On(Instant now, CallId /*id*/, const NotLeader& not_leader) {
   output_.disconnect = link_.id();
   link_.Redirect(now, not_leader.address);
-  EndLongRests(calls_, link_.id());
+  detail::Retries::EndLongRests(calls_, link_.id());
   ForgetConnection();
 }
 
@@ -569,7 +431,8 @@ void SessionClient::On(Instant now, CallId id, const RetryReason& reason) {
   if (std::exchange(call.is_unwatched, is_unwatched) != is_unwatched) call.rests = 0;
   if (reason == RetryReason::kOverloaded) {
     call.refused_on = link_.id();
-    return Rest(now, id, options_.backoff_max, RestForLength(now, call));
+    return Rest(now, id, options_.backoff_max,
+                retries_.RestForLength(now, call, calls_.next_seq(), random_));
   }
   if (!is_unwatched) return Rest(now, id, options_.backoff_max);
   NoteWaiting(id);
@@ -581,55 +444,26 @@ void SessionClient::On(Instant now, CallId id, const Refused& refused) {
   link_.OnProgress();
   const bool was_opening = opening_ == id;
   if (keep_alives_.call() == id) keep_alives_.OnRefused(now + options_.backoff_max);
-  if (renewal_ == id) ensures_.EndAll(CallError{CallFailure::kRefused, refused.why}, ended_);
+  if (renewal_ == id)
+    ensures_.EndAll(CallError{CallFailure::kRefused, refused.why}, calls_.ended());
   const ClientCall& call = *calls_.Find(id);
   const bool was_executed =
       !service_.executed_refusal.empty() && refused.why.starts_with(service_.executed_refusal);
-  if (call.MayWait() && call.sendings > 1 && !was_executed) return CancelRefused(id, refused.why);
+  if (call.MayWait() && call.sendings > 1 && !was_executed)
+    return calls_.CancelRefused(id, refused.why);
   if (const auto* cancel = std::get_if<CancelCall>(&call.body))
-    OnCancelRefused(cancel->target, refused.why);
-  Complete(id, CallError{CallFailure::kRefused, refused.why});
+    calls_.OnCancelRefused(cancel->target, refused.why);
+  calls_.Complete(id, CallError{CallFailure::kRefused, refused.why});
   if (!was_opening) return;
   opening_.reset();
   EndSessionCalls(CallFailure::kNoSession, "no session could be opened: " + refused.why);
-}
-
-// [X1] An earlier sending may still be in the network, and whoever gets it judges it anew. The log
-// decides between that sending and the cancel, whose answer ends the call.
-void SessionClient::CancelRefused(CallId id, const std::string& why) {
-  ClientCall& call = *calls_.Find(id);
-  call.refusal = why;
-  calls_.SetStage(id, CallStage::kWaiting);
-  const bool has_cancel = std::ranges::any_of(calls_.all(), [seq = call.seq()](const auto& each) {
-    const auto* cancel = std::get_if<CancelCall>(&each.second.body);
-    return cancel != nullptr && cancel->target == seq;
-  });
-  if (!has_cancel) SubmitQuietly(CancelCall{{}, 0, 0, call.seq()}, CallStage::kReady);
-}
-
-// The session has no room for `id`. If that is a cancel, the kept reply of its target may be what
-// fills the session, and only asking for that reply makes room.
-void SessionClient::RepeatRefusedTarget(CallId id) {
-  const auto* cancel = std::get_if<CancelCall>(&calls_.Find(id)->body);
-  const std::optional<CallId> target = cancel != nullptr ? FindWait(cancel->target) : std::nullopt;
-  if (!target) return;
-  const ClientCall& call = *calls_.Find(*target);
-  if (call.refusal && call.stage == CallStage::kWaiting)
-    calls_.SetStage(*target, CallStage::kReady);
-}
-
-// A call that waits still gets its answer, but a refused call has no other to come.
-void SessionClient::OnCancelRefused(std::uint64_t target, const std::string& why) {
-  const std::optional<CallId> id = FindWait(target);
-  if (id && calls_.Find(*id)->refusal)
-    Complete(*id, CallError{CallFailure::kUnreachable, why + ": the outcome is unknown"});
 }
 
 void SessionClient::On(Instant now, CallId id, const QuestionAnswered& answered) {
   link_.OnProgress();
   auto* question = std::get_if<Question>(&calls_.Find(id)->body);
   if (question == nullptr) return LeaveServer(now);
-  ended_.push_back({id, answered, Audience::kUser, std::move(question->payload)});
+  calls_.ended().push_back({id, answered, Audience::kUser, std::move(question->payload)});
   calls_.Remove(id);
 }
 
@@ -641,10 +475,10 @@ void SessionClient::OnOpened(CallId id, const SessionResult& result) {
     TieSession({opened->session, std::get<OpenSession>(calls_.Find(id)->body).nonce});
     validity_.Begin(opened->session, opened->ttl);
     validity_.Acknowledge(*calls_.Find(id)->first_sent);
-    return Complete(id, *opened);
+    return calls_.Complete(id, *opened);
   }
   const std::string why = "the cluster has no room for another session";
-  Complete(id, CallError{CallFailure::kOverloaded, why});
+  calls_.Complete(id, CallError{CallFailure::kOverloaded, why});
   EndSessionCalls(CallFailure::kNoSession, why);
 }
 
@@ -664,7 +498,8 @@ void SessionClient::OnCallResult(Instant now, CallId id, const SessionResult& re
   const auto* answered = std::get_if<CallAnswered>(&result);
   if (answered == nullptr) return LeaveServer(now);
   validity_.Acknowledge(*calls_.Find(id)->first_sent);
-  CompleteAnswered(id, *answered);
+  if (renewal_ == id) return calls_.Remove(id);
+  calls_.CompleteAnswered(id, *answered);
 }
 
 // Brings the final reply of the call it withdrew, which may have come by itself meanwhile.
@@ -678,7 +513,8 @@ void SessionClient::OnCancelResult(Instant now, CallId id, const SessionResult& 
   const std::uint64_t target = std::get<CancelCall>(calls_.Find(id)->body).target;
   validity_.Acknowledge(*calls_.Find(id)->first_sent);
   calls_.Remove(id);
-  if (const std::optional<CallId> wait = FindWait(target)) OnCallResult(now, *wait, *target_result);
+  if (const std::optional<CallId> wait = calls_.FindWait(target))
+    OnCallResult(now, *wait, *target_result);
 }
 
 // None of these proves that the session lives (S01).
@@ -687,65 +523,24 @@ void SessionClient::OnSessionError(Instant now, CallId id, SessionError error) {
     case SessionError::kExpired:
       return LoseSession();
     case SessionError::kSeqTooFar:
-      calls_.TellAnsweredAgain();
-      ForgetAnswered(*calls_.Find(id));
-      RepeatRefusedTarget(id);
+      calls_.OnSeqTooFar(id);
       return Rest(now, id, options_.backoff_max);
     case SessionError::kTableFull:
       return Rest(now, id, options_.backoff_max);
     case SessionError::kCancelled:
-      return CompleteWithdrawn(id);
+      return calls_.CompleteWithdrawn(id);
     case SessionError::kAnswered:
-      return OnCutOff(id);
+      may_call_ = false;
+      return calls_.CompleteCutOff(id);
     case SessionError::kBadCommand:
-      return Complete(id, CallError{CallFailure::kRefused, "the servers cannot read this call"});
+      return calls_.Complete(id,
+                             CallError{CallFailure::kRefused, "the servers cannot read this call"});
   }
-}
-
-// The call that may be cancelled and has taken this seq, as long as it is not completed.
-std::optional<CallId> SessionClient::FindWait(std::uint64_t seq) {
-  for (const auto& [id, call] : calls_.all())
-    if ((call.MayBeWithdrawn() || call.refusal) && call.seq() == seq) return id;
-  return std::nullopt;
-}
-
-// Another process adopted the session. A call that was sent once cannot have been executed and then
-// forgotten: while it waits the servers keep it, and only another sending asks again. An earlier
-// sending may have been executed, and its answer is gone. The session can still be kept alive.
-void SessionClient::OnCutOff(CallId id) {
-  may_call_ = false;
-  const std::string why = "another process made later calls in this session";
-  if (const auto* cancel = std::get_if<CancelCall>(&calls_.Find(id)->body))
-    EndUnsureWait(cancel->target, why);
-  const bool was_sent_before = calls_.Find(id)->sendings > 1;
-  if (was_sent_before)
-    return Complete(id, CallError{CallFailure::kUnreachable, why + ": the outcome is unknown"});
-  Complete(id, CallError{CallFailure::kRefused, why});
-}
-
-// S14: the cancel was answered, with a no. The wait goes on in the cluster and is the other
-// process' by now: here nobody could give back what it may bring.
-void SessionClient::EndUnsureWait(std::uint64_t seq, const std::string& why) {
-  if (const std::optional<CallId> wait = FindWait(seq))
-    Complete(*wait, CallError{CallFailure::kUnreachable, why + ": it may yet be granted"});
 }
 
 void SessionClient::Rest(Instant now, CallId id, Duration longest, Duration more) {
   const std::uint32_t rests = ++calls_.Find(id)->rests;
   calls_.SetStage(id, CallStage::kResting, now + link_.Backoff(rests, longest) + more);
-}
-
-// A server has to read a call in order to refuse it. If long calls came back as soon as short ones,
-// a few thousand clients would leave it no time for anything else. How long the call has taken so
-// far shows how large the overload is. A caller that still waits gets further attempts.
-Duration SessionClient::RestForLength(Instant now, const ClientCall& call) {
-  const bool holds_up_others = calls_.next_seq() - call.seq() > options_.window / 2;
-  if (call.length() == 0 || holds_up_others) return Duration{0};
-  Duration most = std::min(3 * (now - call.tried_since.value_or(now)),
-                           4 * call.length() * options_.backoff_max);
-  if (call.deadline != kNever) most = std::clamp((call.deadline - now) / 2, Duration{0}, most);
-  const auto whole = static_cast<std::uint64_t>(most.count());
-  return Duration{static_cast<Duration::rep>(random_.Between(whole / 2, whole))};
 }
 
 }  // namespace paxos

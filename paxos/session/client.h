@@ -38,7 +38,9 @@
 #include "paxos/random.h"
 #include "paxos/session/client/ended_call.h"
 #include "paxos/session/client/options.h"
+#include "paxos/session/client/pending_calls.h"
 #include "paxos/session/client/renewals.h"
+#include "paxos/session/client/retries.h"
 #include "paxos/session/client/ties.h"
 #include "paxos/session/client_call_table.h"
 #include "paxos/session/client_link.h"
@@ -105,7 +107,7 @@ class SessionClient {
   void OnAnswer(Instant now, LinkId link, RequestId id, const SessionAnswer& answer);
   // The server says that it is working on what it owes. It is not left for an answer_timeout.
   void OnBusy(Instant now, LinkId link) {
-    if (link_.IsUp() && link_.IsCurrent(link)) busy_until_ = now + options_.answer_timeout;
+    if (link_.IsUp() && link_.IsCurrent(link)) retries_.OnBusy(now);
   }
   // The client addresses of all servers, however your service makes them known. Say them whenever
   // the members change, and the client finds its cluster also after all `endpoints` have gone.
@@ -159,21 +161,13 @@ class SessionClient {
   void TieSession(const detail::Tie& tie);
   void TieIfConfirmed();
   void AvoidOlderServer(Instant now);
-  void GiveUpClosing(const std::set<SessionId>& sessions);
 
   // ---- calls
   CallId Submit(Instant now, ClientCall&& call, std::optional<Duration> timeout);
-  CallId Enqueue(Instant now, ClientCall&& call, std::optional<Duration> timeout);
-  CallId SubmitQuietly(SessionRequestBody body, CallStage stage);
   CallId FailForLackOfSession(Instant now);
-  void Withdraw(Instant now, CallId call, Withdrawal why);
+  void Withdraw(Instant now, CallId id, Withdrawal why);
   void OnAlarm(Instant now, CallId id);
   void OnDeadline(Instant now, CallId id);
-  void Tell(CallId id, CallEnd end);
-  void Complete(CallId id, CallEnd end);
-  void CompleteAnswered(CallId id, const CallAnswered& answered);
-  void CompleteWithdrawn(CallId id);
-  void CompleteUnsure(CallId id);
   void LoseSession();
   void EndSessionCalls(CallFailure why, const std::string& message);
 
@@ -184,37 +178,29 @@ class SessionClient {
   void On(Instant now, CallId id, const RetryReason& reason);
   void On(Instant now, CallId id, const Refused& refused);
   void On(Instant now, CallId id, const QuestionAnswered& answered);
-  void CancelRefused(CallId id, const std::string& why);
-  void RepeatRefusedTarget(CallId id);
-  void OnCancelRefused(std::uint64_t target, const std::string& why);
   void OnOpened(CallId id, const SessionResult& result);
   void OnRenewed(CallId id, const SessionResult& result);
   void OnCallResult(Instant now, CallId id, const SessionResult& result);
   void OnCancelResult(Instant now, CallId id, const SessionResult& result);
   void OnSessionError(Instant now, CallId id, SessionError error);
   void NoteWaiting(CallId id);
-  void OnCutOff(CallId id);
-  void EndUnsureWait(std::uint64_t seq, const std::string& why);
-  std::optional<CallId> FindWait(std::uint64_t seq);
   void Rest(Instant now, CallId id, Duration longest, Duration more = {});
-  Duration RestForLength(Instant now, const ClientCall& call);
 
   SessionClientOptions options_;
   CalledService service_;
   Random random_;
   ClientLink link_;
   ClientValidity validity_;
-  CallTable calls_;
+  detail::PendingCalls calls_;
+  detail::Retries retries_;
   detail::KeepAlives keep_alives_;
   detail::Ensures ensures_;
   detail::ClientTies ties_;
   Instant acknowledged_elsewhere_ = Instant::min();  // on earlier connections
   std::optional<Instant> only_older_since_;          // it has met no other server since
   std::optional<CallId> opening_;
-  std::optional<CallId> renewal_;  // a call without effect, on behalf of ensures_
-  bool may_call_ = true;           // no other process has adopted the session
-  Instant busy_until_ = Instant::min();
-  std::vector<EndedCall> ended_;
+  CallId renewal_{};      // the last call without effect, on behalf of ensures_
+  bool may_call_ = true;  // no other process has adopted the session
   SessionClientOutput output_;
 };
 

@@ -1,0 +1,43 @@
+// How long a SessionClient waits for an answer, and how long a call rests that a server had no room
+// for. These times decide only about load and speed: a call counts once however often it is sent.
+#pragma once
+
+#include <cstdint>
+
+#include "paxos/random.h"
+#include "paxos/session/client/options.h"
+#include "paxos/session/client/pending_calls.h"
+
+namespace paxos::detail {
+
+class Retries {
+ public:
+  explicit Retries(const SessionClientOptions& options)
+      : answer_timeout_(options.answer_timeout),
+        backoff_max_(options.backoff_max),
+        window_(options.window) {}
+
+  // ---- answers
+  [[nodiscard]] Duration PatienceFor(const ClientCall& call) const;
+  [[nodiscard]] Duration PatienceForKeepAlive(std::uint32_t timeouts) const;
+  // The server says that it is working on what it owes, and is not left until busy_until.
+  void OnBusy(Instant now) { busy_until_ = now + answer_timeout_; }
+  void OnConnectionEnded() { busy_until_ = Instant::min(); }
+  [[nodiscard]] Instant busy_until() const { return busy_until_; }
+
+  // ---- the rests of long calls
+  // What the call's length adds to its back-off.
+  Duration RestForLength(Instant now, const ClientCall& call, std::uint64_t next_seq,
+                         Random& random) const;
+  // A call has taken `seq`, so the window fills.
+  void OnSeqTaken(Instant now, std::uint64_t seq, PendingCalls& calls) const;
+  static void EndLongRests(PendingCalls& calls, LinkId link);
+
+ private:
+  Duration answer_timeout_;
+  Duration backoff_max_;
+  std::uint64_t window_;
+  Instant busy_until_ = Instant::min();
+};
+
+}  // namespace paxos::detail
