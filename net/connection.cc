@@ -39,9 +39,14 @@ StreamOptions StreamOptionsOf(const ConnectionOptions& options) {
 
 }  // namespace
 
-// Cuts what the socket brings into frames. It outlives a Connection that is destroyed by OnFrame.
-struct Connection::Frames final : StreamHandler, FrameSink, std::enable_shared_from_this<Frames> {
-  Frames(Runtime& runtime, Connection& connection) : owner(connection), greeting_end(runtime) {}
+// Cuts what the socket brings into frames, and gathers the batch of a turn. It outlives a
+// Connection that is destroyed by OnFrame.
+struct Connection::Frames final : StreamHandler,
+                                  FrameSink,
+                                  Flushable,
+                                  std::enable_shared_from_this<Frames> {
+  Frames(Runtime& runtime, Connection& connection)
+      : loop(runtime), owner(connection), greeting_end(runtime) {}
 
   void OnBytes(std::string_view bytes) override {
     const auto self = shared_from_this();
@@ -52,19 +57,34 @@ struct Connection::Frames final : StreamHandler, FrameSink, std::enable_shared_f
   }
 
   bool TakeFrame(const Frame& frame) override {
-    Status status = handler->OnFrame(owner, frame);
+    const bool is_batch = frame.type == FrameType::kBatch;
+    if (is_batch) owner.SendBatches();
+    Status status = is_batch ? detail::ReadBatchFrame(frame, input.limits(), *this)
+                             : handler->OnFrame(owner, frame);
     if (!status.ok()) socket->Close(std::move(status));
     return socket->is_open();
   }
 
   void OnClosed(const Status& why) override { handler->OnClosed(owner, why); }
 
+  void Flush() override {
+    if (items.empty()) return;
+    if (std::string* queue = socket->BeginSend())
+      detail::AppendBatchFrames(items_type, items_group, items, queue);
+    items.clear();
+    if (items.capacity() > 4 * std::size_t{paxos::detail::kBatchBytesMax}) items.shrink_to_fit();
+  }
+
+  Runtime& loop;
   Connection& owner;
   ConnectionHandler* handler = nullptr;
   std::shared_ptr<SocketStream> socket{};
   Timer greeting_end;
   FrameInput input{GreetingLimits()};
   bool has_heard = false;
+  std::string items{};  // they follow all that the socket has queued
+  FrameType items_type{};
+  std::uint32_t items_group = 0;
 };
 
 Connection::Connection(Runtime& runtime, int fd, const ConnectionOptions& options)
@@ -90,6 +110,7 @@ void Connection::Admit(const FrameLimits& limits) {
 }
 
 std::string* Connection::BeginSend() {
+  frames_->Flush();
   const bool is_full = socket().queued_bytes() >= options_.write_bytes_max;
   if (is_full && options_.when_full == WhenFull::kDrop) return nullptr;
   return socket().BeginSend();
@@ -102,12 +123,38 @@ bool Connection::EndSend(std::string& queue, std::size_t begin) const {
   return false;
 }
 
+std::string* Connection::BeginItem(FrameType type, std::uint32_t group) {
+  Frames& frames = *frames_;
+  if (!is_open() || (queued_bytes() >= options_.write_bytes_max && BeginSend() == nullptr))
+    return nullptr;
+  if (type != frames.items_type || group != frames.items_group) frames.Flush();
+  if (frames.items.empty()) frames.loop.FlushAtTurnEnd(frames_);
+  frames.items_type = type;
+  frames.items_group = group;
+  return &frames.items;
+}
+
+bool Connection::EndItem(std::size_t begin) {
+  std::string& items = frames_->items;
+  const bool fits =
+      items.size() - begin <= paxos::detail::kItemHeaderBytes + options_.payload_bytes_max;
+  if (!fits) items.resize(begin);
+  if (items.size() >= paxos::detail::kBatchBytesMax) frames_->Flush();
+  return fits;
+}
+
+void Connection::CloseAfterFlush(Status why) {
+  frames_->Flush();
+  socket().CloseAfterFlush(std::move(why));
+}
+
 SocketStream& Connection::socket() const { return *frames_->socket; }
 void Connection::SetHandler(ConnectionHandler& handler) { frames_->handler = &handler; }
 void Connection::Close(Status why) { socket().Close(std::move(why)); }
-void Connection::CloseAfterFlush(Status why) { socket().CloseAfterFlush(std::move(why)); }
 bool Connection::is_open() const { return socket().is_open(); }
-std::size_t Connection::queued_bytes() const { return socket().queued_bytes(); }
+std::size_t Connection::queued_bytes() const {
+  return socket().queued_bytes() + frames_->items.size();
+}
 const std::string& Connection::remote() const { return socket().remote(); }
 bool Connection::is_encrypted() const { return socket().is_encrypted(); }
 std::optional<Certified> Connection::certified() const { return socket().certified(); }

@@ -14,6 +14,7 @@
 #include <optional>
 #include <string>
 
+#include "net/frame_batch.h"
 #include "net/tls/certified.h"
 #include "paxos/codec/frame.h"
 #include "paxos/result.h"
@@ -92,12 +93,22 @@ class Connection {
   // connection closed, or the payload is too large.
   template <class Payload>
   bool Send(FrameType type, std::uint32_t group, const Payload& payload) {
-    std::string* queue = BeginSend();
+    const bool is_item = sends_batches_ && detail::MayBeBatched(type);
+    std::string* queue = is_item ? BeginItem(type, group) : BeginSend();
     if (queue == nullptr) return false;
     const std::size_t begin = queue->size();
+    if (is_item) {
+      paxos::detail::AppendToBatch(payload, queue);
+      return EndItem(begin);
+    }
     AppendFrame(type, group, payload, queue);
     return EndSend(*queue, begin);
   }
+
+  // From here on, the requests or responses of a turn leave as a batch. A client calls it if the
+  // server's hello shows that it reads batches. A connection that gets a batch does so by itself.
+  // Handlers see only the single frames.
+  void SendBatches() { sends_batches_ = true; }
 
   // Closes at once; OnClosed(why) follows.
   void Close(Status why);
@@ -125,9 +136,12 @@ class Connection {
   struct Frames;
   std::string* BeginSend();
   bool EndSend(std::string& queue, std::size_t begin) const;
+  std::string* BeginItem(FrameType type, std::uint32_t group);
+  bool EndItem(std::size_t begin);
 
   const ConnectionOptions options_;
   std::shared_ptr<Frames> frames_;
+  bool sends_batches_ = false;
 };
 
 }  // namespace paxos::net

@@ -28,6 +28,7 @@ class FrameInput {
   // Hands every frame that is whole by now to `sink`. An error (FrameReader::Next) is final.
   Status Feed(std::string_view bytes, FrameSink& sink);
 
+  [[nodiscard]] const FrameLimits& limits() const { return reader_.limits(); }
   [[nodiscard]] std::size_t buffered_bytes() const { return rest_.size(); }
 
  private:

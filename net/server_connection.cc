@@ -8,6 +8,7 @@ Greeting GreetingOfClient(ClusterId cluster,
   if (cluster != ClusterId{}) expected.cluster = cluster;
   FrameLimits limits;
   limits.cap.fill(0);
+  limits.SetCap(FrameType::kBatch, paxos::detail::kBatchBytesMax);
   for (const auto& [type, bytes] : caps) limits.SetCap(type, bytes);
   return {.ours = [] { return Hello{}; },
           .check = [expected](const Hello& theirs) { return CheckHello(theirs, expected); },

@@ -171,6 +171,7 @@ Status ClientLoop::OnConnected(Connection& connection, const Hello& theirs) {
   forbidding_.clear();
   was_connected_ = true;
   gate_ = {};
+  if (theirs.levels.machine >= kBatchesClientLevel) connection.SendBatches();
   may_introduce_ = theirs.levels.machine >= kOriginsClientLevel;
   may_ask_for_members_ = theirs.levels.machine >= kMembersClientLevel;
   if (std::exchange(cluster_, theirs.cluster) != theirs.cluster) members_version_ = 0;

@@ -55,6 +55,7 @@ inline constexpr std::uint32_t kHoldersClientLevel = detail::ClientLevelFor(kHol
 inline constexpr std::uint32_t kContendersClientLevel = detail::ClientLevelFor(kContendersLevel);
 inline constexpr std::uint32_t kVerdictClientLevel = 10;
 inline constexpr std::uint32_t kTiesClientLevel = 10;
+inline constexpr std::uint32_t kBatchesClientLevel = 10;
 // The highest client level that this version understands.
 inline constexpr std::uint32_t kClientLevel = kVerdictClientLevel;
 

@@ -23,6 +23,7 @@ namespace {
 FrameLimits RequestLimits() {
   FrameLimits limits;
   limits.cap.fill(0);
+  limits.SetCap(FrameType::kBatch, paxos::detail::kBatchBytesMax);
   limits.SetCap(FrameType::kBackupRequest, 1024).SetCap(FrameType::kComparisonRequest, 1024);
   return limits.SetCap(FrameType::kClientRequest, kRequestBytesMax);
 }

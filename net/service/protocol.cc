@@ -14,6 +14,7 @@ net::Greeting GreetingOf(const net::Hello& ours) {
   if (ours.cluster != ClusterId{}) expected.cluster = ours.cluster;
   FrameLimits limits;
   limits.cap.fill(0);
+  limits.SetCap(FrameType::kBatch, paxos::detail::kBatchBytesMax);
   if (is_client) {
     limits.SetCap(FrameType::kClientResponse, kReplyBytesMax + kFrameMargin);
   } else {

@@ -1,9 +1,9 @@
 // What a service's clients and servers say to each other: SessionRequest and SessionResponse
-// (paxos/session/protocol.h), one in each frame. The payload of a call is the user's own. That of a
-// question is an encoded AnyInquiry. A server also sends a MembersReport unasked, as the answer to
-// request 0: to each new client, and to all when the members change. See also BusyNoticeIn. A
-// backup has frames of its own (paxos/session/backups.h), and ties have a request id of their own
-// (paxos/session/tie.h).
+// (paxos/session/protocol.h), one in each frame or item of a batch. The payload of a call is the
+// user's own. That of a question is an encoded AnyInquiry. A server also sends a MembersReport
+// unasked, as the answer to request 0: to each new client, and to all when the members change. See
+// also BusyNoticeIn. A backup has frames of its own (paxos/session/backups.h), and ties have a
+// request id of their own (paxos/session/tie.h).
 #pragma once
 
 #include <cstddef>
@@ -28,8 +28,10 @@ inline constexpr std::size_t kRequestBytesMax = std::size_t{128} << 10;
 inline constexpr std::size_t kReplyBytesMax = std::size_t{4} << 20;
 
 namespace detail {
-// What a server says as Levels::machine in its hello to a client. 2: it checks ties.
+// What a server says as Levels::machine in its hello to a client. 2: it checks ties, and reads
+// batches.
 inline constexpr std::uint32_t kTiesServiceLevel = 2;
+inline constexpr std::uint32_t kBatchesServiceLevel = 2;
 }  // namespace detail
 
 // How a server refuses an Inquiry that is newer than its program.

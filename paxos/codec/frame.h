@@ -32,10 +32,11 @@ enum class FrameType : std::uint8_t {
   kBackupRequest = 6,
   kBackupPart = 7,
   kComparisonRequest = 8,
+  kBatch = 9,  // stands for several frames of clients (net/frame_batch.h)
 };
 
 constexpr bool IsKnown(FrameType type) {
-  return FrameType::kHello <= type && type <= FrameType::kComparisonRequest;
+  return FrameType::kHello <= type && type <= FrameType::kBatch;
 }
 
 inline constexpr std::size_t kFrameHeaderBytes = 20;
@@ -103,6 +104,7 @@ class FrameReader {
   // length that may not be, or a wrong checksum. A bad header is told by its first bad byte,
   // without waiting for more: a buffer never needs to hold more than a header and the type's cap.
   Result<std::optional<Frame>> Next(std::string_view buffer, std::size_t* consumed) const;
+  [[nodiscard]] const FrameLimits& limits() const { return limits_; }
 
  private:
   FrameLimits limits_;

@@ -381,7 +381,8 @@ bool Caller::IsConnected() const {
   return near_ ? near_->is_connected() : connection_.is_connected();
 }
 
-Status Caller::OnConnected(net::Connection& /*connection*/, const net::Hello& theirs) {
+Status Caller::OnConnected(net::Connection& connection, const net::Hello& theirs) {
+  if (theirs.levels.machine >= detail::kBatchesServiceLevel) connection.SendBatches();
   cluster_ = theirs.cluster;
   const bool is_older = theirs.levels.machine < detail::kTiesServiceLevel;
   OnAccepted(is_older ? ServerKind::kOlder : ServerKind::kChecksTies);

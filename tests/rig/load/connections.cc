@@ -77,7 +77,8 @@ class SharedConnections::Shared final : public paxos::net::DialEvents,
   }
 
   // ---- from the network. Users may leave, and so end this object, in any of their calls.
-  void OnConnected(std::unique_ptr<Connection> connection, const Hello& /*theirs*/) override {
+  void OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) override {
+    if (theirs.levels.machine >= lockservice::kBatchesClientLevel) connection->SendBatches();
     connection_ = std::move(connection);
     connection_->SetHandler(*this);
     dial_.reset();
