@@ -33,6 +33,9 @@ class BasicRequestTable {
 
   // None: a bound is reached. At most one pending request per CallKey: ask FindCall first.
   std::optional<PendingId> Add(Request request);
+  // The two steps of Add, for an owner that has taken the id from NextId.
+  [[nodiscard]] bool HasRoom(ConnectionId connection, std::size_t more) const;
+  void AddAs(PendingId id, Request&& request);
 
   // Null: no such request is pending. Valid until the table changes.
   [[nodiscard]] Request* Find(PendingId id);
@@ -109,13 +112,26 @@ using RequestTable = BasicRequestTable<PendingRequest>;
 template <class Request>
 std::optional<PendingId> BasicRequestTable<Request>::Add(Request request) {
   if (size() >= options_.requests_max || IsFull(request.asker.connection)) return std::nullopt;
+  AddAs(NextId(), std::move(request));
+  return last_id_;
+}
+
+template <class Request>
+bool BasicRequestTable<Request>::HasRoom(ConnectionId connection, std::size_t more) const {
+  const PerConnection* found = by_connection_.Find(connection);
+  return size() + more <= options_.requests_max &&
+         (found != nullptr ? found->requests : 0) + more <= options_.requests_per_connection_max;
+}
+
+template <class Request>
+void BasicRequestTable<Request>::AddAs(PendingId id, Request&& request) {
   if (first_free_ == kNowhere) {
     first_free_ = static_cast<At>(entries_.size());
     entries_.emplace_back();
   }
   const At at = std::exchange(first_free_, entries_[first_free_].next);
   Entry& entry = entries_[at];
-  entry.id = NextId();
+  entry.id = id;
   entry.request = std::move(request);
   by_id_[entry.id] = at;
   if (const CallKey* call = entry.request.call()) {
@@ -124,7 +140,6 @@ std::optional<PendingId> BasicRequestTable<Request>::Add(Request request) {
     PAXOS_CHECK("X1", by_call_.size() > before, call->session, call->seq);
   }
   Link(at);
-  return entry.id;
 }
 
 template <class Request>

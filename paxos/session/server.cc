@@ -18,10 +18,8 @@ void AppendBody(const Answer& answer, std::string* out) {
   EncodeTo(answer, out);
 }
 
-// By which the cluster knows the command; none: only its connection does.
+// The cluster knows a cancel by its seq. Only the connection knows an Open or a Close.
 std::optional<CallKey> CallIn(const SessionCommand& command) {
-  if (const auto* call = std::get_if<SessionCall>(&command))
-    return CallKey{call->session, call->seq};
   if (const auto* cancel = std::get_if<CancelCall>(&command))
     return CallKey{cancel->session, cancel->seq};
   return std::nullopt;
@@ -79,11 +77,21 @@ Status SessionServer::Start(Instant now,
 
 void SessionServer::Submit(Instant now, const Asker& asker, const SessionCommand& command,
                            Urgency urgency) {
+  if (const auto* call = std::get_if<SessionCall>(&command))
+    return SubmitCall(now, asker, *call, urgency);
   const std::optional<ProposalId> id = Admit(now, asker, CallIn(command));
   if (!id) return;
   const bool gives_back =
       std::holds_alternative<CancelCall>(command) || std::holds_alternative<CloseSession>(command);
   node_.Propose(now_, *id, EncodeCommand(command), gives_back ? Urgency::kGivesBack : urgency);
+}
+
+void SessionServer::SubmitCall(Instant now, const Asker& asker, const SessionCall& call,
+                               Urgency urgency) {
+  const std::optional<ProposalId> id = Admit(now, asker, CallKey{call.session, call.seq});
+  const std::pair<std::uint8_t, const SessionCall&> command(
+      FirstByteOf<SessionCall, SessionCommand>(), call);
+  if (id) node_.Propose(now_, *id, Encode(command), urgency);
 }
 
 void SessionServer::SubmitAs(Instant now, const Asker& asker, const std::string& user,
@@ -320,15 +328,14 @@ void SessionServer::OnFailed(const Status& why) {
 // ended its wait. Whoever does not wait for it any more asks again.
 void SessionServer::OnChosen(PendingId id, CommandIndex index,
                              const std::optional<std::string>& reply) {
-  PendingRequest* request = requests_.Find(id);
-  if (request == nullptr) return;
-  if (!reply && !request->IsOrphan()) {
+  const PendingRequest* request = reply ? nullptr : requests_.Find(id);
+  if (request != nullptr && !request->IsOrphan()) {
     const Asker asker = request->asker;
     if (requests_.Park(id)) return Answer(asker, CallWaits{});
     return Answer(asker, RetryReason::kWaitsUnwatched);
   }
   const std::optional<PendingRequest> taken = requests_.Take(id);
-  if (reply) Answer(taken->asker, EncodedResult{*reply, index});
+  if (taken && reply) Answer(taken->asker, EncodedResult{*reply, index});
 }
 
 void SessionServer::AnswerNotDone(PendingId id, ServerAnswer answer) {

@@ -31,6 +31,7 @@
 
 #include "paxos/node.h"
 #include "paxos/session/keeper.h"
+#include "paxos/session/pending_requests.h"
 #include "paxos/session/request_table.h"
 #include "paxos/session/state_age.h"
 #include "paxos/session/table.h"
@@ -94,6 +95,9 @@ class SessionServer final : private NodeEvents {
   // for: then it is taken when the log has no room for anything new. Cancel and Close always are.
   void Submit(Instant now, const Asker& asker, const SessionCommand& command,
               Urgency urgency = Urgency::kUser);
+  // Submits a call without copying it into a SessionCommand.
+  void SubmitCall(Instant now, const Asker& asker, const SessionCall& call,
+                  Urgency urgency = Urgency::kUser);
   // The same for a call whose Apply is to be told CallContext::user.
   void SubmitAs(Instant now, const Asker& asker, const std::string& user, const SessionCall& call);
   // Instead of Submit, for a call that the service does not want to let in. The asker is told `why`
@@ -155,7 +159,7 @@ class SessionServer final : private NodeEvents {
   // Until then, a read that cannot be confirmed is told to try again here, and not at the leader.
   void KeepReadersUntil(Instant time) { keeps_readers_until_ = time; }
   [[nodiscard]] Instant time_of_input() const { return now_; }
-  [[nodiscard]] const RequestTable& requests() const { return requests_; }
+  [[nodiscard]] const detail::PendingRequests& requests() const { return requests_; }
   // Answers the keep-alives of a Renew that is not applied yet, and will find these alive [T1].
   void ConfirmRenewal(ProposalId id, CommandIndex index, const std::vector<SessionId>& alive) {
     keeper_.OnForeseen(id, index, alive);
@@ -199,7 +203,7 @@ class SessionServer final : private NodeEvents {
   SessionTable sessions_;
   const DiskState* const database_ = sessions_.disk_state();
   SessionKeeper keeper_;
-  RequestTable requests_;
+  detail::PendingRequests requests_;
   StateAge age_;
   Node node_;
   // Told where to ask once this node, which hands over, has heard its successor. If they were told
