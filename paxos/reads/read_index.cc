@@ -70,15 +70,42 @@ void LeaderReads::Abandon(const ReplicaView& view, Outbox& outbox, const Ballot&
 void ForwardedReads::Ask(const ReplicaView& view, Outbox& outbox, ReadId id) {
   const auto leader = view.leader_hint();
   if (!leader) return RefuseOwnRead(view, outbox, id, Refusal::kNotLeader);
+  if (riders_.size() + rider_count_ >= view.options.reads_max)
+    return RefuseOwnRead(view, outbox, id, Refusal::kOverloaded);
+  if (Ride(outbox, *leader, id)) return;
   const Duration least = view.options.election_timeout_max;
   const Instant give_up = view.now + std::clamp(2 * answer_time_, least, 3 * least);
   if (const auto refusal = waiting_.Ask(id, give_up))
     return RefuseOwnRead(view, outbox, id, *refusal);
+  riders_.try_emplace(id);
   if (!timed_ || view.now - timed_since_ > 3 * least) {
     timed_ = id;
     timed_since_ = view.now;
   }
   outbox.Send(*leader, AskReadIndex{ReadTag{view.options.life, id}});
+}
+
+// [R1] A question that is still in the outbox reaches the leader after this read has begun.
+bool ForwardedReads::Ride(const Outbox& outbox, NodeId leader, ReadId id) {
+  const auto& unsent = outbox.output().send;
+  if (unsent.empty() || unsent.back().to != leader || riders_.contains(id)) return false;
+  const auto* question = std::get_if<AskReadIndex>(&unsent.back().message);
+  const auto batch = question != nullptr ? riders_.find(question->read.id) : riders_.end();
+  if (batch == riders_.end()) return false;
+  batch->second.push_back(id);
+  ++rider_count_;
+  return true;
+}
+
+std::vector<ReadId> ForwardedReads::TakeBatchOf(ReadId first) {
+  std::vector<ReadId> reads = std::move(riders_.extract(first).mapped());
+  rider_count_ -= reads.size();
+  reads.insert(reads.begin(), first);
+  return reads;
+}
+
+void ForwardedReads::RefuseBatchOf(const ReplicaView& view, Outbox& outbox, ReadId first) {
+  for (const ReadId id : TakeBatchOf(first)) RefuseOwnRead(view, outbox, id, Refusal::kNotLeader);
 }
 
 bool ForwardedReads::OnAnswer(const ReplicaView& view, Outbox& outbox, const ReadIndex& answer) {
@@ -88,17 +115,17 @@ bool ForwardedReads::OnAnswer(const ReplicaView& view, Outbox& outbox, const Rea
     answer_time_ = view.now - timed_since_;
   }
   if (answer.slot) return waiting_.OnAnswer(id, *answer.slot);
-  if (waiting_.Forget(id)) RefuseOwnRead(view, outbox, id, Refusal::kNotLeader);
+  if (waiting_.Forget(id)) RefuseBatchOf(view, outbox, id);
   return false;
 }
 
 void ForwardedReads::OnDelivered(Outbox& outbox, Slot delivered) {
-  for (const ReadReady& read : waiting_.TakeReady(delivered)) outbox.Report(read);
+  for (const ReadReady& read : waiting_.TakeReady(delivered))
+    for (const ReadId id : TakeBatchOf(read.id)) outbox.Report(ReadReady{id, read.slot});
 }
 
 void ForwardedReads::GiveUp(const ReplicaView& view, Outbox& outbox) {
-  for (const ReadId id : waiting_.GiveUp(view.now))
-    RefuseOwnRead(view, outbox, id, Refusal::kNotLeader);
+  for (const ReadId id : waiting_.GiveUp(view.now)) RefuseBatchOf(view, outbox, id);
 }
 
 }  // namespace paxos::detail

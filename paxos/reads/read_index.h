@@ -5,6 +5,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <vector>
 
 #include "paxos/core/outbox.h"
 #include "paxos/core/replica_view.h"
@@ -77,11 +79,21 @@ class ForwardedReads {
   template <class Archive>
   friend void serialize(Archive& ar, ForwardedReads& f, unsigned /*version*/) {
     ar& Named("follower_reads", f.waiting_) & Named("timed", f.timed_) &
-        Named("timed_since", f.timed_since_) & Named("answer_time", f.answer_time_);
+        Named("timed_since", f.timed_since_) & Named("answer_time", f.answer_time_) &
+        Named("riders", f.riders_);
   }
 
  private:
+  bool Ride(const Outbox& outbox, NodeId leader, ReadId id);
+  // The read and its riders, which wait no longer.
+  std::vector<ReadId> TakeBatchOf(ReadId first);
+  void RefuseBatchOf(const ReplicaView& view, Outbox& outbox, ReadId first);
+
   FollowerReads waiting_;
+  // For each read in `waiting_`, the later reads of its turn. They share its question to the
+  // leader.
+  std::map<ReadId, std::vector<ReadId>> riders_;
+  std::size_t rider_count_ = 0;
   // An answer takes two round trips, which can be more than an election time-out. So one read at a
   // time is timed, also after it was given up, and later ones wait accordingly.
   std::optional<ReadId> timed_;
