@@ -31,8 +31,8 @@ void ClientValidity::Begin(SessionId id, std::chrono::milliseconds ttl) {
 }
 
 void ClientValidity::Acknowledge(Instant first_sent) {
-  if (first_sent < resumed_at_) return;
-  acknowledged_ = std::max(acknowledged_, first_sent);
+  if (first_sent < resumed_at_ || first_sent <= acknowledged_) return;
+  acknowledged_ = first_sent;
   valid_until_ = std::max(valid_until_, first_sent + Span());
 }
 

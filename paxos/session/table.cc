@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "paxos/check.h"
-#include "paxos/session/in_order.h"
 #include "paxos/session/table_on_disk.h"
 
 namespace paxos {
@@ -103,7 +102,7 @@ Applied SessionTable::On(const ApplyContext& context, const SessionCall& call,
     return *std::move(answer);
   }
   Renew(session, context.log_time);
-  SeenCall& seen = See(session, call.seq);
+  SeenCall& seen = session.calls.FindOrAdd(call.seq);
   CallOutcome outcome = inner_.Apply(
       CallContext{context.index, context.log_time, call.session, call.seq, context.levels, user},
       call.payload);
@@ -131,7 +130,7 @@ Applied SessionTable::On(const ApplyContext& context, const CancelCall& cancel) 
                          context.levels};
   Applied applied;
   applied.reply = EncodeResult(CallCancelled{CancelTarget(call, session, cancel.target, applied)});
-  Keep(session, See(session, cancel.seq), *applied.reply);
+  Keep(session, session.calls.FindOrAdd(cancel.seq), *applied.reply);
   return applied;
 }
 
@@ -185,31 +184,19 @@ SessionTable::Session* SessionTable::Find(SessionId id) const {
 // its client meant. A call that waits has no reply that the client could have: it stays.
 template <class Command>
 void SessionTable::DropAnswered(Session& session, const Command& command) {
-  auto unanswered = command.unanswered.begin();
-  for (auto call = session.calls.begin();
-       call != session.calls.end() && call->first < command.answered_below;) {
-    const auto& [seq, reply] = *call;
-    while (unanswered != command.unanswered.end() && *unanswered < seq) ++unanswered;
-    const bool is_named = unanswered != command.unanswered.end() && *unanswered == seq;
-    if (is_named || !reply.has_value()) {
-      ++call;
-    } else {
-      session.reply_bytes -= reply->size();
-      reply_bytes_ -= reply->size();
-      spare_call_ = session.calls.extract(call++);
-    }
-  }
+  const std::size_t bytes = session.calls.ForgetBelow(command.answered_below, command.unanswered);
+  session.reply_bytes -= bytes;
+  reply_bytes_ -= bytes;
   session.answered_below = std::max(session.answered_below, command.answered_below);
 }
 
 // The answer to a call that must not be executed [X1]; none if it must.
 std::optional<Applied> SessionTable::WithoutExecuting(const Session& session, std::uint64_t seq,
                                                       std::uint64_t window) const {
-  const auto call = detail::FindFromEnds(session.calls, seq);
-  if (call != session.calls.end()) return Applied{call->second, {}};
+  if (const SeenCall* call = session.calls.Find(seq)) return Applied{*call, {}};
   if (seq < session.answered_below) return AppliedWith(SessionError::kAnswered);
   // A seq below one that was executed always has room: its answer is what lets the rest be dropped.
-  const bool fills_gap = !session.calls.empty() && seq < session.calls.rbegin()->first;
+  const bool fills_gap = session.calls.HasSeqAbove(seq);
   const bool has_bytes = fills_gap || MayKeepMore(session);
   const bool has_room = seq - session.answered_below < window && has_bytes;
   if (!has_room) return AppliedWith(SessionError::kSeqTooFar);
@@ -221,14 +208,6 @@ bool SessionTable::MayKeepMore(const Session& session) const {
   if (is_full && session.reply_bytes > options_.reply_bytes_max / options_.sessions_max)
     return false;
   return session.reply_bytes < options_.reply_bytes_per_session_max;
-}
-
-// A call that was not seen before waits, until its reply is kept.
-SessionTable::SeenCall& SessionTable::See(Session& session, std::uint64_t seq) {
-  if (spare_call_.empty()) return session.calls.try_emplace(session.calls.end(), seq)->second;
-  spare_call_.key() = seq;
-  spare_call_.mapped().reset();
-  return session.calls.insert(session.calls.end(), std::move(spare_call_))->second;
 }
 
 // A final reply: of a call that waits, or of one that was not seen before.
@@ -243,12 +222,12 @@ void SessionTable::Keep(Session& session, SeenCall& call, const std::string& rep
 // acquire is never granted (S08).
 std::string SessionTable::CancelTarget(const CallContext& context, Session& session,
                                        std::uint64_t target, Applied& applied) {
-  const auto call = session.calls.find(target);
-  const bool is_seen = call != session.calls.end();
+  const SeenCall* const call = session.calls.Find(target);
+  const bool is_seen = call != nullptr;
   if (!is_seen && target < session.answered_below) return EncodeResult(SessionError::kAnswered);
-  if (is_seen && call->second.has_value()) return *call->second;
+  if (is_seen && call->has_value()) return **call;
   const std::string cancelled = EncodeResult(SessionError::kCancelled);
-  Keep(session, session.calls[target], cancelled);
+  Keep(session, session.calls.FindOrAdd(target), cancelled);
   if (is_seen) {
     applied.session_replies.push_back(SessionReply{context.session, target, cancelled});
     AnswerLate(inner_.OnCancel(context, target), applied);
@@ -261,12 +240,12 @@ std::string SessionTable::CancelTarget(const CallContext& context, Session& sess
 void SessionTable::AnswerLate(std::vector<LateReply> late, Applied& applied) {
   for (LateReply& answer : late) {
     Session* const session = Find(answer.session);
-    const auto call = session == nullptr ? SeenCalls::iterator() : session->calls.find(answer.seq);
-    const bool waits = session != nullptr && call != session->calls.end() && !call->second;
+    const SeenCall* const call = session == nullptr ? nullptr : session->calls.Find(answer.seq);
+    const bool waits = call != nullptr && !*call;
     if (!waits && inner_.DropsStrayReply(answer)) continue;
     PAXOS_CHECK("X1", waits, answer.session, answer.seq);
     std::string reply = EncodeAnswered(answer.payload);
-    Keep(*session, call->second, reply);
+    Keep(*session, session->calls.FindOrAdd(answer.seq), reply);
     applied.session_replies.push_back(SessionReply{answer.session, answer.seq, std::move(reply)});
   }
 }
@@ -277,7 +256,7 @@ void SessionTable::Remove(const std::vector<SessionId>& ended, Applied& applied)
   const std::string expired = EncodeResult(SessionError::kExpired);
   for (const SessionId id : ended) {
     const auto session = sessions_.find(id);
-    for (const auto& [seq, reply] : session->second.calls) {
+    for (const auto& [seq, reply] : session->second.calls.all()) {
       if (!reply.has_value()) applied.session_replies.push_back(SessionReply{id, seq, expired});
     }
     RemoveFromIndexes(session->second);
@@ -292,6 +271,7 @@ void SessionTable::AddToIndexes(SessionId id, Session& session) {
   PAXOS_CHECK("X1", is_new, id, session.nonce);
   session.indexed = by_deadline_.emplace_hint(by_deadline_.end(), session.deadline, id);
   session.indexed_at = session.deadline;
+  session.lengthened_ttl = options_.drift.Lengthen(session.ttl);
   by_id_[id] = &session;
   if (changed_) changed_->push_back(id);
   ++ttls_[session.ttl];
@@ -334,13 +314,13 @@ std::optional<Nonce> SessionTable::nonce(SessionId session) const {
 
 bool SessionTable::IsUnseen(SessionId session, std::uint64_t seq) const {
   const Session* const found = Find(session);
-  return found != nullptr && seq >= found->answered_below && !found->calls.contains(seq);
+  return found != nullptr && seq >= found->answered_below && found->calls.Find(seq) == nullptr;
 }
 
 // How a SessionTable renews sessions, and finds those that are due first [T1].
 
 void SessionTable::Renew(Session& session, LogTime log_time) {
-  session.deadline = log_time + options_.drift.Lengthen(session.ttl);
+  session.deadline = log_time + session.lengthened_ttl;
   const Duration later_by = session.deadline - session.indexed_at;
   if (later_by < Duration{} || later_by > session.ttl / 4) MoveToDeadline(session);
 }
@@ -384,6 +364,7 @@ LogTime SessionTable::EarliestDeadlineBefore(LogTime horizon) const {
 // known only from the one before, so Apply would wait for memory three times. Here the waits of all
 // the commands overlap.
 void SessionTable::Prefetch(std::span<const Command> commands) const {
+  if (sessions_.size() <= kPrefetchCommands) return;  // they are in the cache
   std::array<SessionId, kPrefetchCommands> ids{};
   std::size_t calls = 0;
   for (const std::string_view command : commands.first(std::min(commands.size(), ids.size()))) {
@@ -400,7 +381,7 @@ void SessionTable::Prefetch(std::span<const Command> commands) const {
     __builtin_prefetch(&sessions[i]->indexed_at);
   }
   for (const Session* session : std::span(sessions).first(calls)) {
-    if (session != nullptr && !session->calls.empty()) __builtin_prefetch(&*session->calls.begin());
+    if (session != nullptr) __builtin_prefetch(session->calls.all().data());
   }
 }
 
@@ -594,7 +575,7 @@ void SessionTable::RebuildIndexes() {
   for (auto& [id, session] : sessions_) {
     AddToIndexes(id, session);
     session.reply_bytes = 0;
-    for (const auto& [seq, reply] : session.calls) {
+    for (const auto& [seq, reply] : session.calls.all()) {
       if (reply.has_value()) session.reply_bytes += reply->size();
     }
     reply_bytes_ += session.reply_bytes;

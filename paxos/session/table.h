@@ -47,6 +47,7 @@
 #include "paxos/hash_index.h"
 #include "paxos/session/command.h"
 #include "paxos/session/kept_events.h"
+#include "paxos/session/seen_calls.h"
 #include "paxos/session/state_machine.h"
 #include "paxos/time.h"
 
@@ -147,10 +148,7 @@ class SessionTable final : public StateMachine {
   friend class detail::LivingSessions;
   friend class detail::TableOnDisk;
 
-  // A call that was seen: its final reply (an encoded SessionResult), or none while it waits.
-  using SeenCall = std::optional<std::string>;
-
-  using SeenCalls = std::map<std::uint64_t, SeenCall>;
+  using SeenCall = detail::SeenCalls::Reply;
 
   // A session may stand here with a deadline that it had up to a quarter of its TTL ago, so that a
   // busy one need not move with each call. Whoever looks at the entry moves it then.
@@ -160,9 +158,10 @@ class SessionTable final : public StateMachine {
     Nonce nonce{};
     std::chrono::milliseconds ttl{};
     LogTime deadline{};
+    Duration lengthened_ttl{};  // by the drift, which takes two divisions
     std::uint64_t answered_below = 1;
     std::size_t reply_bytes = 0;  // of `calls`
-    SeenCalls calls{};
+    detail::SeenCalls calls{};
     ByDeadline::iterator indexed{};  // where it stands in by_deadline_,
     LogTime indexed_at{};            // and with which deadline
 
@@ -192,7 +191,6 @@ class SessionTable final : public StateMachine {
   [[nodiscard]] bool MayKeepMore(const Session& session) const;
   [[nodiscard]] std::optional<Applied> WithoutExecuting(const Session& session, std::uint64_t seq,
                                                         std::uint64_t window) const;
-  SeenCall& See(Session& session, std::uint64_t seq);
   void Keep(Session& session, SeenCall& call, const std::string& reply);
   std::string CancelTarget(const CallContext& context, Session& session, std::uint64_t target,
                            Applied& applied);
@@ -241,7 +239,6 @@ class SessionTable final : public StateMachine {
   SessionCall call_;
   std::string user_;
   std::vector<EmittedEvent> emitted_;
-  SeenCalls::node_type spare_call_;
 };
 
 }  // namespace paxos
