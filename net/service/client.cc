@@ -3,6 +3,7 @@
 #include <mutex>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "net/loop.h"
 #include "net/service/client/inquiries.h"
@@ -35,7 +36,7 @@ class Client::Running : public std::enable_shared_from_this<Running> {
   void BeginToClose() {
     const std::lock_guard lock(mutex_);
     if (!std::exchange(is_open_, false)) return;
-    loop_->Post([this] {
+    PostInOrder([this] {
       reads_->Close();
       caller_->Close([this] { loop_->runtime().Stop(); });
     });
@@ -55,7 +56,7 @@ class Client::Running : public std::enable_shared_from_this<Running> {
       lock.unlock();
       return on_end(ClientIsClosed());
     }
-    loop_->Post([this, use, on_end = std::move(on_end), begin = std::move(begin)]() mutable {
+    PostInOrder([this, use, on_end = std::move(on_end), begin = std::move(begin)]() mutable {
       begin(CallerFor(use), std::move(on_end));
     });
   }
@@ -73,42 +74,99 @@ class Client::Running : public std::enable_shared_from_this<Running> {
       begin(nullptr);
       return [] {};
     }
-    loop_->Post(
+    PostInOrder(
         [this, use, cancel, begin = std::move(begin)] { *cancel = begin(&CallerFor(use)); });
     return [client = weak_from_this(), cancel] {
-      if (const std::shared_ptr<Running> running = client.lock()) running->PostCancel(cancel);
+      if (const std::shared_ptr<Running> running = client.lock())
+        running->PostCancel([cancel] {
+          if (*cancel) (*cancel)();
+        });
     };
   }
 
-  // `start(caller, limit, on_end)` returns the id of a call or question.
-  template <class Start>
-  net::Cancel BeginLimited(Use use, TimeLimit limit, Callback<std::string> on_end, Start start) {
-    if (!on_end) on_end = Future<std::string>(log_).setter();
-    return Begin(use,
-                 [limit = limit.value_or(timeout_), on_end = std::move(on_end),
-                  start = std::move(start)](Caller* caller) mutable -> net::Cancel {
-                   if (caller != nullptr)
-                     return [caller, id = start(*caller, limit, std::move(on_end))] {
-                       caller->Cancel(id);
-                     };
-                   on_end(ClientIsClosed());
-                   return {};
-                 });
+  // A call or a question to the machine.
+  void Submit(Use use, std::string&& payload, Callback<std::string>&& on_end) {
+    AddToBatch({use, std::move(payload), std::move(on_end)});
+  }
+
+  net::Cancel SubmitLimited(Use use, std::string&& payload, TimeLimit limit,
+                            Callback<std::string>&& on_end) {
+    auto ticket = std::make_shared<Ticket>(Ticket{weak_from_this()});
+    AddToBatch({use, std::move(payload), std::move(on_end), limit.value_or(timeout_), ticket});
+    return [ticket = std::move(ticket)] {
+      if (const std::shared_ptr<Running> running = ticket->client.lock())
+        running->PostCancel([ticket] { ticket->caller->Cancel(ticket->call); });
+    };
   }
 
   [[nodiscard]] const Log& log() const { return log_; }
   [[nodiscard]] const detail::ReadRoute& reads() const { return *reads_; }
 
  private:
+  // What a Cancel needs. Only the loop touches `caller` and `call`.
+  struct Ticket {
+    std::weak_ptr<Running> client{};
+    Caller* caller = nullptr;
+    CallId call{};
+  };
+  struct Submitted {
+    Use use{};
+    std::string payload{};
+    Callback<std::string> on_end{};
+    std::optional<Duration> limit{};
+    std::shared_ptr<Ticket> ticket{};
+  };
+  using Batch = std::vector<Submitted>;
+  // A turn runs a bounded number of posted functions, so each must be short.
+  static constexpr std::size_t kBatchCallsMax = 64;
+
   Caller& CallerFor(Use use) { return use == Use::kRead ? reads_->Choose() : *caller_; }
 
   // Closing ends every operation anyway.
-  void PostCancel(const std::shared_ptr<net::Cancel>& cancel) {
+  void PostCancel(net::Cancel cancel) {
     const std::lock_guard lock(mutex_);
-    if (!is_open_) return;
-    loop_->Post([cancel] {
-      if (*cancel) (*cancel)();
-    });
+    if (is_open_) PostInOrder(std::move(cancel));
+  }
+
+  // With the mutex. What is submitted later must not join an earlier batch.
+  void PostInOrder(std::function<void()> function) {
+    open_batch_ = nullptr;
+    loop_->Post(std::move(function));
+  }
+
+  // A batch is posted with its first call, and takes more until the loop gets to it.
+  void AddToBatch(Submitted&& submitted) {
+    if (!submitted.on_end) submitted.on_end = Future<std::string>(log_).setter();
+    std::unique_lock lock(mutex_);
+    if (!is_open_) {
+      lock.unlock();
+      return submitted.on_end(ClientIsClosed());
+    }
+    if (open_batch_ == nullptr || open_batch_->size() == kBatchCallsMax) {
+      auto batch = std::make_shared<Batch>();
+      if (open_batch_ != nullptr) batch->reserve(kBatchCallsMax);
+      PostInOrder([this, batch] { BeginBatch(*batch); });
+      open_batch_ = std::move(batch);
+    }
+    open_batch_->push_back(std::move(submitted));
+  }
+
+  void BeginBatch(Batch& batch) {
+    {
+      const std::lock_guard lock(mutex_);
+      if (open_batch_.get() == &batch) open_batch_ = nullptr;
+    }
+    const Instant now = net::Now();
+    for (auto& [use, payload, on_end, limit, ticket] : batch) {
+      Caller& caller = CallerFor(use);
+      const CallId id = use == Use::kCall
+                            ? caller.CallAt(now, std::move(payload), limit, std::move(on_end))
+                            : caller.AskAt(now, Question{std::move(payload)},
+                                           limit.value_or(timeout_), std::move(on_end));
+      if (ticket == nullptr) continue;
+      ticket->caller = &caller;
+      ticket->call = id;
+    }
   }
 
   std::optional<net::detail::Loop> loop_;
@@ -116,8 +174,9 @@ class Client::Running : public std::enable_shared_from_this<Running> {
   Duration timeout_{};
   std::unique_ptr<Caller> caller_;
   std::optional<detail::ReadRoute> reads_;
-  std::mutex mutex_;
+  std::mutex mutex_;  // for the two below
   bool is_open_ = false;
+  std::shared_ptr<Batch> open_batch_;
 };
 
 Result<std::unique_ptr<Client>> Client::Make(const ClientOptions& options) {
@@ -152,32 +211,20 @@ Status Client::Abandoned(Effect effect) {
 // ---- with callbacks -------------------------------------------------------------------------
 
 void Client::Call(std::string call, Callback<std::string> on_end) {
-  running_->Post(std::move(on_end), [call = std::move(call)](Caller& caller, auto then) mutable {
-    caller.Call(std::move(call), std::move(then));
-  });
+  running_->Submit(Running::Use::kCall, std::move(call), std::move(on_end));
 }
 
 void Client::Ask(std::string question, Callback<std::string> on_end) {
-  running_->PostRead(std::move(on_end),
-                     [asked = Question{std::move(question)}](Caller& caller, auto then) {
-                       caller.Ask(asked, then);
-                     });
+  running_->Submit(Running::Use::kRead, std::move(question), std::move(on_end));
 }
 
 net::Cancel Client::Call(std::string call, TimeLimit limit, Callback<std::string> on_end) {
-  return running_->BeginLimited(
-      Running::Use::kCall, limit, std::move(on_end),
-      [call = std::move(call)](Caller& caller, Duration time, auto then) mutable {
-        return caller.Call(std::move(call), time, std::move(then));
-      });
+  return running_->SubmitLimited(Running::Use::kCall, std::move(call), limit, std::move(on_end));
 }
 
 net::Cancel Client::Ask(std::string question, TimeLimit limit, Callback<std::string> on_end) {
-  return running_->BeginLimited(
-      Running::Use::kRead, limit, std::move(on_end),
-      [asked = Question{std::move(question)}](Caller& caller, Duration time, auto then) {
-        return caller.Ask(asked, time, std::move(then));
-      });
+  return running_->SubmitLimited(Running::Use::kRead, std::move(question), limit,
+                                 std::move(on_end));
 }
 
 void Client::AskForEventPosition(Callback<EventPosition> on_end) {

@@ -193,7 +193,9 @@ Instant SessionClient::next_wakeup() const {
   return next;
 }
 
-void SessionClient::Advance(Instant now) {
+void SessionClient::Advance(Instant now) { AdvanceAndSend(now, nullptr); }
+
+void SessionClient::AdvanceAndSend(Instant now, const Send& send) {
   if (link_.HasTimedOut(now) || link_.IsDueHome(now)) LeaveServer(now);
   if (ties_.is_at_older_server() && link_.IsUp()) AvoidOlderServer(now);
   while (const std::optional<CallId> due = calls_.FirstDue(now)) OnAlarm(now, *due);
@@ -203,7 +205,7 @@ void SessionClient::Advance(Instant now) {
   if (WantsServer()) {
     if (std::optional<Connect> connect = link_.Attempt(now)) output_.connect = *std::move(connect);
   }
-  if (link_.IsUp()) SendReady(now);
+  if (link_.IsUp()) SendReady(now, send);
   if (!ensures_.empty()) ensures_.EndDue(now, validity_, calls_.ended());
 }
 
@@ -258,14 +260,18 @@ void SessionClient::RenewIfDue(Instant now) {
 
 // Keep-alives go at any time: their answers are gathered, so they tell little about a server, and a
 // session must not end over a question.
-void SessionClient::SendReady(Instant now) {
+void SessionClient::SendReady(Instant now, const Send& send) {
+  if (send) {
+    for (const SessionRequest& earlier : TakeRequests()) send(earlier.id, earlier.body);
+  }
   const std::optional<CallId> keep_alive = keep_alives_.call();
-  if (keep_alive && calls_.Find(*keep_alive)->stage == CallStage::kReady) SendOne(now, *keep_alive);
+  if (keep_alive && calls_.Find(*keep_alive)->stage == CallStage::kReady)
+    SendOne(now, *keep_alive, send);
   while (link_.TakesCall(now)) {
     const std::optional<CallId> next = NextToSend();
     if (!next) return;
     const std::uint64_t seq = calls_.next_seq();
-    SendOne(now, *next);
+    SendOne(now, *next, send);
     if (calls_.next_seq() != seq) retries_.OnSeqTaken(now, seq, calls_);
     link_.OnCall(now);
   }
@@ -277,13 +283,16 @@ std::optional<CallId> SessionClient::NextToSend() const {
   return validity_.IsOpen() && has_room ? calls_.FirstHeld() : std::nullopt;
 }
 
-void SessionClient::SendOne(Instant now, CallId id) {
+void SessionClient::SendOne(Instant now, CallId id, const Send& send) {
   ClientCall& call = *calls_.Find(id);
   calls_.Number(call, validity_.id(), options_.window);
   if (!call.first_sent) call.first_sent = now;  // [S01]
   if (!call.tried_since) call.tried_since = now;
   ++call.sendings;
-  output_.send.push_back(SessionRequest{RequestId(id.value()), call.body});
+  if (send)
+    send(RequestId(id.value()), call.body);
+  else
+    output_.send.push_back(SessionRequest{RequestId(id.value()), call.body});
   calls_.SetStage(id, CallStage::kSent, now + PatienceFor(call));
 }
 

@@ -29,6 +29,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -120,6 +121,10 @@ class SessionClient {
 
   // ---- the end of a turn
   void Advance(Instant now);
+  // Gives the requests to `send` in place of the output, which saves a copy of each. They are for
+  // the connection that is up. `send` must not call the client.
+  using Send = std::function<void(RequestId id, const SessionRequestBody& body)>;
+  void AdvanceAndSend(Instant now, const Send& send);
   [[nodiscard]] std::vector<EndedCall> TakeEnded();
   [[nodiscard]] SessionClientOutput TakeOutput();
   // Whether TakeOutput would give anything.
@@ -149,9 +154,9 @@ class SessionClient {
   void ForgetConnection();
   void ReportState(Instant now);
   void RenewIfDue(Instant now);
-  void SendReady(Instant now);
+  void SendReady(Instant now, const Send& send);
   [[nodiscard]] std::optional<CallId> NextToSend() const;
-  void SendOne(Instant now, CallId id);
+  void SendOne(Instant now, CallId id, const Send& send);
   [[nodiscard]] bool WantsServer() const;
   [[nodiscard]] Instant NextKeepAlive() const;
   [[nodiscard]] Duration PatienceFor(const ClientCall& call) const;

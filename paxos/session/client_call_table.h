@@ -17,13 +17,12 @@
 #include "paxos/check.h"
 #include "paxos/session/client/small_set.h"
 #include "paxos/session/client_calls.h"
-#include "paxos/session/in_order.h"
 #include "paxos/time.h"
 
 namespace paxos {
 
 // `Call` is a ClientCall, or has the same stage, times and seq().
-template <class Call>
+template <class Call, class Map = std::map<CallId, Call>>
 class BasicCallTable {
  public:
   CallId NextId() { return ++last_id_; }
@@ -33,7 +32,7 @@ class BasicCallTable {
   [[nodiscard]] bool Contains(CallId id) const { return calls_.contains(id); }
   void Remove(CallId id);
   [[nodiscard]] std::size_t size() const { return calls_.size(); }
-  [[nodiscard]] std::map<CallId, Call>& all() { return calls_; }
+  [[nodiscard]] Map& all() { return calls_; }
 
   // ---- stages. Indexed: change them only here.
   void SetStage(CallId id, CallStage stage, Instant act_at = kNever);
@@ -81,7 +80,7 @@ class BasicCallTable {
   [[nodiscard]] Alarm FirstAlarm() const;
 
   CallId last_id_{};
-  std::map<CallId, Call> calls_;
+  Map calls_;
   SmallSet<CallId> ready_;
   SmallSet<CallId> held_;
   // Apart, since each kind comes in ascending order.
@@ -98,31 +97,31 @@ using CallTable = BasicCallTable<ClientCall>;
 
 // ---- how it is kept -------------------------------------------------------------------------
 
-template <class Call>
-void BasicCallTable<Call>::Add(CallId id, Call&& call) {
+template <class Call, class Map>
+void BasicCallTable<Call, Map>::Add(CallId id, Call&& call) {
   const std::size_t before = size();
-  const Call& added = calls_.emplace_hint(calls_.end(), id, std::move(call))->second;
+  const Call& added = calls_.try_emplace(calls_.end(), id, std::move(call))->second;
   PAXOS_CHECK("CLIENT", size() > before, id);
   Index(id, added);
   if (added.deadline != kNever) deadlines_.Insert({added.deadline, id});
 }
 
-template <class Call>
-Call& BasicCallTable<Call>::At(CallId id) {
+template <class Call, class Map>
+Call& BasicCallTable<Call, Map>::At(CallId id) {
   Call* const call = Find(id);
   PAXOS_CHECK("CLIENT", call != nullptr, id);
   return *call;
 }
 
-template <class Call>
-Call* BasicCallTable<Call>::Find(CallId id) {
-  const auto found = detail::FindFromEnds(calls_, id);
+template <class Call, class Map>
+Call* BasicCallTable<Call, Map>::Find(CallId id) {
+  const auto found = calls_.find(id);
   return found == calls_.end() ? nullptr : &found->second;
 }
 
-template <class Call>
-void BasicCallTable<Call>::Remove(CallId id) {
-  const auto found = detail::FindFromEnds(calls_, id);
+template <class Call, class Map>
+void BasicCallTable<Call, Map>::Remove(CallId id) {
+  const auto found = calls_.find(id);
   if (found == calls_.end()) return;
   Unindex(id, found->second);
   if (found->second.deadline != kNever) deadlines_.Erase({found->second.deadline, id});
@@ -131,8 +130,8 @@ void BasicCallTable<Call>::Remove(CallId id) {
   calls_.erase(found);
 }
 
-template <class Call>
-void BasicCallTable<Call>::SetStage(CallId id, CallStage stage, Instant act_at) {
+template <class Call, class Map>
+void BasicCallTable<Call, Map>::SetStage(CallId id, CallStage stage, Instant act_at) {
   Call& call = At(id);
   Unindex(id, call);
   call.stage = stage;
@@ -140,26 +139,26 @@ void BasicCallTable<Call>::SetStage(CallId id, CallStage stage, Instant act_at) 
   Index(id, call);
 }
 
-template <class Call>
-void BasicCallTable<Call>::SetDeadline(CallId id, Instant deadline) {
+template <class Call, class Map>
+void BasicCallTable<Call, Map>::SetDeadline(CallId id, Instant deadline) {
   Call& call = At(id);
   if (call.deadline != kNever) deadlines_.Erase({call.deadline, id});
   call.deadline = deadline;
   if (deadline != kNever) deadlines_.Insert({deadline, id});
 }
 
-template <class Call>
-std::optional<CallId> BasicCallTable<Call>::FirstReady() const {
+template <class Call, class Map>
+std::optional<CallId> BasicCallTable<Call, Map>::FirstReady() const {
   return ready_.least();
 }
 
-template <class Call>
-std::optional<CallId> BasicCallTable<Call>::FirstHeld() const {
+template <class Call, class Map>
+std::optional<CallId> BasicCallTable<Call, Map>::FirstHeld() const {
   return held_.least();
 }
 
-template <class Call>
-void BasicCallTable<Call>::SendAllAgain() {
+template <class Call, class Map>
+void BasicCallTable<Call, Map>::SendAllAgain() {
   for (auto& [id, call] : calls_) {
     const bool is_sent = call.stage == CallStage::kSent || call.stage == CallStage::kWaiting;
     const bool rests_unwatched = call.stage == CallStage::kResting && call.is_unwatched;
@@ -167,35 +166,35 @@ void BasicCallTable<Call>::SendAllAgain() {
   }
 }
 
-template <class Call>
-void BasicCallTable<Call>::NoteTimeouts() {
+template <class Call, class Map>
+void BasicCallTable<Call, Map>::NoteTimeouts() {
   for (auto& [id, call] : calls_) {
     if (call.stage == CallStage::kSent) ++call.timeouts;
   }
 }
 
-template <class Call>
-void BasicCallTable<Call>::Restart(std::uint64_t first_seq) {
+template <class Call, class Map>
+void BasicCallTable<Call, Map>::Restart(std::uint64_t first_seq) {
   PAXOS_CHECK("X1", pending_.empty() && waiting_.empty(), pending_.least(), waiting_);
   next_seq_ = first_seq;
   told_below_ = 0;
   must_tell_ = false;
 }
 
-template <class Call>
-std::uint64_t BasicCallTable<Call>::TakeSeq() {
+template <class Call, class Map>
+std::uint64_t BasicCallTable<Call, Map>::TakeSeq() {
   pending_.Insert(next_seq_);
   return next_seq_++;
 }
 
-template <class Call>
-void BasicCallTable<Call>::NoteWaiting(std::uint64_t seq) {
+template <class Call, class Map>
+void BasicCallTable<Call, Map>::NoteWaiting(std::uint64_t seq) {
   if (pending_.Erase(seq)) waiting_.insert(seq);
 }
 
-template <class Call>
-typename BasicCallTable<Call>::Answered BasicCallTable<Call>::TakeAnswered(std::uint64_t seq,
-                                                                           std::uint64_t window) {
+template <class Call, class Map>
+typename BasicCallTable<Call, Map>::Answered BasicCallTable<Call, Map>::TakeAnswered(
+    std::uint64_t seq, std::uint64_t window) {
   constexpr std::size_t kFewWaits = 8;
   const std::uint64_t below = answered_below();
   const bool has_room = seq < told_below_ + window / 2 && !must_tell_;
@@ -205,38 +204,38 @@ typename BasicCallTable<Call>::Answered BasicCallTable<Call>::TakeAnswered(std::
   return {below, {waiting_.begin(), waiting_.lower_bound(below)}};
 }
 
-template <class Call>
-std::uint64_t BasicCallTable<Call>::answered_below() const {
+template <class Call, class Map>
+std::uint64_t BasicCallTable<Call, Map>::answered_below() const {
   return pending_.least().value_or(next_seq_);
 }
 
-template <class Call>
-std::optional<CallId> BasicCallTable<Call>::FirstDue(Instant now) const {
+template <class Call, class Map>
+std::optional<CallId> BasicCallTable<Call, Map>::FirstDue(Instant now) const {
   const auto [at, id] = FirstAlarm();
   return at == kNever || at > now ? std::nullopt : std::optional(id);
 }
 
-template <class Call>
-Instant BasicCallTable<Call>::next_alarm() const {
+template <class Call, class Map>
+Instant BasicCallTable<Call, Map>::next_alarm() const {
   return FirstAlarm().first;
 }
 
-template <class Call>
-void BasicCallTable<Call>::Index(CallId id, const Call& call) {
+template <class Call, class Map>
+void BasicCallTable<Call, Map>::Index(CallId id, const Call& call) {
   if (call.stage == CallStage::kReady) ready_.Insert(id);
   if (call.stage == CallStage::kHeld) held_.Insert(id);
   if (call.act_at != kNever) stage_alarms_.Insert({call.act_at, id});
 }
 
-template <class Call>
-void BasicCallTable<Call>::Unindex(CallId id, const Call& call) {
+template <class Call, class Map>
+void BasicCallTable<Call, Map>::Unindex(CallId id, const Call& call) {
   if (call.stage == CallStage::kReady) ready_.Erase(id);
   if (call.stage == CallStage::kHeld) held_.Erase(id);
   if (call.act_at != kNever) stage_alarms_.Erase({call.act_at, id});
 }
 
-template <class Call>
-typename BasicCallTable<Call>::Alarm BasicCallTable<Call>::FirstAlarm() const {
+template <class Call, class Map>
+typename BasicCallTable<Call, Map>::Alarm BasicCallTable<Call, Map>::FirstAlarm() const {
   const Alarm none{kNever, CallId{}};
   return std::min(stage_alarms_.least().value_or(none), deadlines_.least().value_or(none));
 }

@@ -81,25 +81,27 @@ Caller::~Caller() { runtime_.RemoveTurnHandler(*this); }
 // ---- calls ----------------------------------------------------------------------------------
 
 void Caller::Call(std::string call, Callback<std::string> on_end) {
-  if (is_closed_) return on_end(ClientIsClosed());
-  const Instant now = net::Now();
-  OpenSessionIfNone(now);
-  Await(calls_.Call(now, std::move(call), WhenLate::kGoOn, TimeoutOf(options_.timeout)),
-        std::move(on_end), Kind::kCall, options_.timeout);
+  CallAt(net::Now(), std::move(call), std::nullopt, std::move(on_end));
 }
 
 CallId Caller::Call(std::string call, Duration limit, Callback<std::string> on_end) {
+  return CallAt(net::Now(), std::move(call), limit, std::move(on_end));
+}
+
+CallId Caller::CallAt(Instant now, std::string&& call, std::optional<Duration> limit,
+                      Callback<std::string>&& on_end) {
   if (is_closed_) {
     on_end(ClientIsClosed());
     return {};
   }
-  const Instant now = net::Now();
   OpenSessionIfNone(now);
-  const std::optional<Duration> timeout = TimeoutOf(limit);
-  const CallId id = calls_.Call(now, std::move(call), WhenLate::kWithdraw, timeout);
-  Awaited& awaited = Await(id, std::move(on_end), Kind::kCall, limit);
-  awaited.is_withdrawn_when_late = true;
-  if (timeout) GiveUpBy(id, awaited, now + *timeout + kWithdrawalPatience);
+  const Duration time = limit.value_or(options_.timeout);
+  const std::optional<Duration> timeout = TimeoutOf(time);
+  const CallId id =
+      calls_.Call(now, std::move(call), limit ? WhenLate::kWithdraw : WhenLate::kGoOn, timeout);
+  Awaited& awaited = Await(id, std::move(on_end), Kind::kCall, time);
+  awaited.is_withdrawn_when_late = limit.has_value();
+  if (limit && timeout) GiveUpBy(id, awaited, now + *timeout + kWithdrawalPatience);
   return id;
 }
 
@@ -109,7 +111,12 @@ void Caller::OpenSessionIfNone(Instant now) {
 }
 
 CallId Caller::Ask(const Inquiry& inquiry, Duration limit, Callback<std::string> on_end) {
-  const CallId id = Send(Encode(inquiry), KindOf(inquiry), limit, std::move(on_end));
+  return AskAt(net::Now(), inquiry, limit, std::move(on_end));
+}
+
+CallId Caller::AskAt(Instant now, const Inquiry& inquiry, Duration limit,
+                     Callback<std::string>&& on_end) {
+  const CallId id = Send(now, Encode(inquiry), KindOf(inquiry), limit, std::move(on_end));
   const bool is_for_machine =
       std::holds_alternative<Question>(inquiry) || std::holds_alternative<LocalInquiry>(inquiry);
   if (holds_questions_ && is_for_machine) held_[id] = {inquiry, detail::DeadlineIn(limit)};
@@ -122,40 +129,43 @@ void Caller::PassQuestionsTo(Caller& reader) {
     calls_.StopAsking(id);
     const Duration left = held.deadline == kNever ? kNoTimeLimit : held.deadline - net::Now();
     const CallId there = reader.Ask(held.inquiry, left, nullptr);
-    reader.awaited_[there.value()] = std::move(awaited_.extract(id.value()).mapped());
+    awaited_.EraseAfter(awaited_.find(id), [&](Awaited& awaited) {
+      reader.awaited_.find(there)->second = std::move(awaited);
+    });
     passed_[id] = [&reader, there] { reader.Cancel(there); };
   }
 }
 
 CallId Caller::Ask(const ReadEmitted& read, std::optional<Duration> limit,
                    Callback<std::string> on_end) {
-  return Send(Encode(AnyInquiry{read}), Kind::kQuestion, limit.value_or(options_.timeout),
-              std::move(on_end));
+  return Send(net::Now(), Encode(AnyInquiry{read}), Kind::kQuestion,
+              limit.value_or(options_.timeout), std::move(on_end));
 }
 
 CallId Caller::AskForVerdict(Callback<std::string> on_end) {
-  return Send(Encode(AnyInquiry{detail::VerdictInquiry{}}), KindOf(StatusInquiry{}),
+  return Send(net::Now(), Encode(AnyInquiry{detail::VerdictInquiry{}}), KindOf(StatusInquiry{}),
               options_.timeout, std::move(on_end));
 }
 
 CallId Caller::AskForOutline(Callback<std::string> on_end) {
-  return Send(Encode(AnyInquiry{OutlineInquiry{}}), Kind::kQuestion, options_.timeout,
+  return Send(net::Now(), Encode(AnyInquiry{OutlineInquiry{}}), Kind::kQuestion, options_.timeout,
               std::move(on_end));
 }
 
-CallId Caller::Send(std::string inquiry, Kind kind, Duration limit, Callback<std::string> on_end) {
+CallId Caller::Send(Instant now, std::string inquiry, Kind kind, Duration limit,
+                    Callback<std::string>&& on_end) {
   if (is_closed_) {
     on_end(WithEffectOf(kind, ClientIsClosed()));
     return {};
   }
-  const CallId id = calls_.Ask(net::Now(), std::move(inquiry), TimeoutOf(limit));
+  const CallId id = calls_.Ask(now, std::move(inquiry), TimeoutOf(limit));
   Await(id, std::move(on_end), kind, limit);
   return id;
 }
 
 void Caller::Cancel(CallId call) {
   if (const auto passed = passed_.extract(call)) return passed.mapped()();
-  const auto found = awaited_.find(call.value());
+  const auto found = awaited_.find(call);
   if (found == awaited_.end()) return;
   found->second.is_cancelled = true;
   if (found->second.kind != Kind::kCall) return calls_.StopAsking(call);
@@ -164,15 +174,17 @@ void Caller::Cancel(CallId call) {
 }
 
 void Caller::GiveUpBy(CallId call, Awaited& awaited, Instant when) {
-  give_ups_.erase({awaited.give_up_at, call});
+  if (awaited.give_up_at != kNever) give_ups_.Erase({awaited.give_up_at, call});
   awaited.give_up_at = std::min(awaited.give_up_at, when);
-  give_ups_.emplace(awaited.give_up_at, call);
+  give_ups_.Insert({awaited.give_up_at, call});
 }
 
 // The session client would wait for as long as the session is surely alive. It goes on withdrawing.
 void Caller::GiveUpWhatIsDue(Instant now, std::vector<EndedCall>& ended) {
-  for (; !give_ups_.empty() && give_ups_.begin()->first <= now; give_ups_.erase(give_ups_.begin()))
-    ended.push_back({give_ups_.begin()->second, CallError{CallFailure::kUnreachable, ""}});
+  for (auto due = give_ups_.least(); due && due->first <= now; due = give_ups_.least()) {
+    give_ups_.Erase(*due);
+    ended.push_back({due->second, CallError{CallFailure::kUnreachable, ""}});
+  }
 }
 
 void Caller::Ask(const Inquiry& inquiry, Callback<std::string> on_end, Duration after) {
@@ -195,9 +207,12 @@ Status Caller::WithEffectOf(Kind kind, const Status& failure) {
   return kind == Kind::kQuestion ? failure.WithoutEffect() : failure.WithUnknownEffect();
 }
 
-Caller::Awaited& Caller::Await(CallId call, Callback<std::string> on_end, Kind kind,
+Caller::Awaited& Caller::Await(CallId call, Callback<std::string>&& on_end, Kind kind,
                                Duration limit) {
-  return awaited_[call.value()] = {.on_end = std::move(on_end), .kind = kind, .limit = limit};
+  return awaited_
+      .try_emplace(awaited_.end(), call,
+                   Awaited{.on_end = std::move(on_end), .kind = kind, .limit = limit})
+      ->second;
 }
 
 void Caller::Close(std::function<void()> then) {
@@ -206,10 +221,8 @@ void Caller::Close(std::function<void()> then) {
       Status(ErrorCode::kTimeout,
              "the client was closed before the answer came. A call may still take effect")
           .WithReason(ErrorReason::kClientClosed);
-  const std::map<std::uint64_t, Awaited> in_order(std::make_move_iterator(awaited_.begin()),
-                                                  std::make_move_iterator(awaited_.end()));
-  awaited_.clear();
-  for (const auto& [id, awaited] : in_order) awaited.on_end(WithEffectOf(awaited.kind, closed));
+  for (const auto& [id, awaited] : std::exchange(awaited_, {}))
+    awaited.on_end(WithEffectOf(awaited.kind, closed));
   for (auto& [when, delayed] : std::exchange(delayed_, {}))
     delayed.on_end(WithEffectOf(KindOf(delayed.inquiry), closed));
   if (!calls_.validity().IsOpen() || !IsConnected()) return then();
@@ -222,18 +235,17 @@ void Caller::Close(std::function<void()> then) {
 Instant Caller::OnTurn(Instant now) {
   answered_at_.reset();
   AskWhatIsDue(now);
-  calls_.Advance(now);
-  SessionClientOutput todo = calls_.TakeOutput();
+  calls_.AdvanceAndSend(now, [this](RequestId id, const auto& body) { SendRequest(id, body); });
+  const SessionClientOutput todo = calls_.TakeOutput();
   if (todo.disconnect) Disconnect();
   if (todo.connect) Connect(*todo.connect);
-  SendRequests(std::move(todo.send));
   if (options_.on_session) std::ranges::for_each(todo.states, options_.on_session);
   std::vector<EndedCall> ended = calls_.TakeEnded();
   GiveUpWhatIsDue(now, ended);
-  for (EndedCall& each : ended) Deliver(std::move(each));
+  for (EndedCall& each : ended) Deliver(each);
   if (!ended.empty() || !todo.states.empty()) return now;  // their callbacks may have called again
   return std::min({calls_.next_wakeup(), delayed_.empty() ? kNever : delayed_.begin()->first,
-                   give_ups_.empty() ? kNever : give_ups_.begin()->first});
+                   give_ups_.empty() ? kNever : give_ups_.least()->first});
 }
 
 void Caller::AskWhatIsDue(Instant now) {
@@ -262,22 +274,24 @@ void Caller::LearnServers() {
   held_.clear();
 }
 
-void Caller::Deliver(EndedCall ended) {
-  held_.erase(ended.call);
-  auto awaited = awaited_.extract(ended.call.value());
-  if (awaited.empty()) return;
-  give_ups_.erase({awaited.mapped().give_up_at, ended.call});
-  const Callback<std::string>& on_end = awaited.mapped().on_end;
-  if (auto* call = std::get_if<CallAnswered>(&ended.end)) return on_end(std::move(call->payload));
-  if (auto* question = std::get_if<QuestionAnswered>(&ended.end))
-    return on_end(std::move(question->payload));
-  const auto* error = std::get_if<CallError>(&ended.end);
-  if (error == nullptr) return on_end(std::string());
-  on_end(WithEffectOf(awaited.mapped().kind, Explain(*error, awaited.mapped())));
+void Caller::Deliver(EndedCall& ended) {
+  if (!held_.empty()) held_.erase(ended.call);
+  const auto found = awaited_.find(ended.call);
+  if (found == awaited_.end()) return;
+  awaited_.EraseAfter(found, [&](const Awaited& awaited) {
+    if (awaited.give_up_at != kNever) give_ups_.Erase({awaited.give_up_at, ended.call});
+    const Callback<std::string>& on_end = awaited.on_end;
+    if (auto* call = std::get_if<CallAnswered>(&ended.end)) return on_end(std::move(call->payload));
+    if (auto* question = std::get_if<QuestionAnswered>(&ended.end))
+      return on_end(std::move(question->payload));
+    const auto* error = std::get_if<CallError>(&ended.end);
+    if (error == nullptr) return on_end(std::string());
+    on_end(WithEffectOf(awaited.kind, Explain(*error, awaited)));
+  });
 }
 
 void Caller::NoteDelay(const SessionResponse& response) {
-  const auto found = awaited_.find(response.id.value());
+  const auto found = awaited_.find(CallId(response.id.value()));
   if (found == awaited_.end()) return;
   Awaited& awaited = found->second;
   const auto* retry = std::get_if<RetryReason>(&response.answer);
@@ -395,16 +409,16 @@ void Caller::OnAccepted(ServerKind server) {
   is_instance_owed_ = server == ServerKind::kChecksTies;
   const bool has_changes = changes_instance_ != InstanceId{};
   if (is_instance_owed_ && (has_changes || has_held_questions()))
-    return SendRequests({{kTieRequest, Question{Encode(paxos::detail::Ties{})}}});
+    return SendRequest(kTieRequest, Question{Encode(paxos::detail::Ties{})});
   if (has_changes) EndChanges();  // [U1] no older server takes part in a cluster that has an id
   is_link_up_ = true;
   calls_.OnConnected(link_, server);
 }
 
-void Caller::SendRequests(std::vector<SessionRequest> requests) {
-  if (near_) return near_->Send(std::move(requests));
-  for (const SessionRequest& request : requests)
-    connection_.Send(FrameType::kClientRequest, 0, request);
+void Caller::SendRequest(RequestId id, const SessionRequestBody& body) {
+  if (near_) return near_->Send(id, body);
+  connection_.Send(FrameType::kClientRequest, 0,
+                   std::pair<RequestId, const SessionRequestBody&>(id, body));
 }
 
 void Caller::OnInstance(const SessionAnswer& notice) {
@@ -432,7 +446,7 @@ void Caller::EndChanges() {
   for (auto& [id, awaited] : awaited_) {
     if (awaited.kind != Kind::kChange) continue;
     awaited.is_of_another_cluster = true;
-    calls_.StopAsking(CallId(id));
+    calls_.StopAsking(id);
   }
 }
 

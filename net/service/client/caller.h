@@ -8,9 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
-#include <unordered_map>
 #include <utility>
 
 #include "net/runtime.h"
@@ -20,6 +18,7 @@
 #include "net/service/options.h"
 #include "net/service/protocol.h"
 #include "net/tls/tls.h"
+#include "paxos/session/ascending_map.h"
 #include "paxos/session/client.h"
 
 namespace paxos::service {
@@ -38,6 +37,11 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   CallId Call(std::string call, Duration limit, Callback<std::string> on_end);
   CallId Ask(const Inquiry& inquiry, Duration limit, Callback<std::string> on_end);
   CallId Ask(const ReadEmitted& read, std::optional<Duration> limit, Callback<std::string> on_end);
+  // For the calls and questions of a batch, which share one reading of the clocks. A call without a
+  // `limit` is not withdrawn.
+  CallId CallAt(Instant now, std::string&& call, std::optional<Duration> limit,
+                Callback<std::string>&& on_end);
+  CallId AskAt(Instant now, const Inquiry& inquiry, Duration limit, Callback<std::string>&& on_end);
   CallId AskForVerdict(Callback<std::string> on_end);
   CallId AskForOutline(Callback<std::string> on_end);
   void Cancel(CallId call);
@@ -93,15 +97,16 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
 
   Caller(net::Runtime& runtime, const ClientOptions& options, const SessionClientOptions& calls);
   static Kind KindOf(const Inquiry& inquiry);
-  CallId Send(std::string inquiry, Kind kind, Duration limit, Callback<std::string> on_end);
+  CallId Send(Instant now, std::string inquiry, Kind kind, Duration limit,
+              Callback<std::string>&& on_end);
   static Status WithEffectOf(Kind kind, const Status& failure);
   void OpenSessionIfNone(Instant now);
-  Awaited& Await(CallId call, Callback<std::string> on_end, Kind kind, Duration limit);
+  Awaited& Await(CallId call, Callback<std::string>&& on_end, Kind kind, Duration limit);
   void GiveUpBy(CallId call, Awaited& awaited, Instant when);
   void GiveUpWhatIsDue(Instant now, std::vector<EndedCall>& ended);
   void AskWhatIsDue(Instant now);
   void LearnServers();
-  void Deliver(EndedCall ended);
+  void Deliver(EndedCall& ended);
   void NoteDelay(const SessionResponse& response);
   [[nodiscard]] Status Explain(const CallError& error, const Awaited& awaited) const;
   [[nodiscard]] Status ExplainWithdrawal(const Awaited& awaited) const;
@@ -112,7 +117,7 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   void Disconnect();
   [[nodiscard]] bool IsConnected() const;
   void OnAccepted(paxos::detail::ServerKind server);
-  void SendRequests(std::vector<SessionRequest> requests);
+  void SendRequest(RequestId id, const SessionRequestBody& body);
   void OnInstance(const SessionAnswer& notice);
   void TieChanges();
   void EndChanges();
@@ -131,9 +136,9 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   std::shared_ptr<net::Tls> tls_;
   ClusterId cluster_{};
   SessionClient calls_;
-  std::unordered_map<std::uint64_t, Awaited> awaited_;  // by CallId
+  paxos::detail::AscendingMap<CallId, Awaited> awaited_;
   std::multimap<Instant, Delayed> delayed_;
-  std::set<std::pair<Instant, CallId>> give_ups_;
+  SmallSet<std::pair<Instant, CallId>> give_ups_;
   CallId opening_{};
   std::optional<Instant> answered_at_;  // the answers of a turn share one reading of the clocks
   bool is_closed_ = false;

@@ -1,34 +1,31 @@
 #include "net/service/client/near_port.h"
 
+#include <algorithm>
 #include <atomic>
 #include <deque>
+#include <optional>
 #include <utility>
 
 #include "net/service/protocol.h"
 #include "net/service/server/client_ports.h"
+#include "paxos/codec/batch.h"
 
 namespace paxos::service::detail {
 namespace {
 
 Status ServerHasEnded() { return {ErrorCode::kUnavailable, "the server has ended"}; }
 
-// About what it would take in a socket.
-std::size_t WireBytesOf(const SessionRequest& request) {
-  constexpr std::size_t kFramed = 32;
-  if (const auto* call = std::get_if<SessionCall>(&request.body))
-    return kFramed + call->payload.size();
-  const auto* question = std::get_if<Question>(&request.body);
-  return kFramed + (question != nullptr ? question->payload.size() : 0);
+// The next turn's batch will be about as long.
+std::string TakeBatch(std::string& batch) {
+  std::string taken = std::exchange(batch, {});
+  batch.reserve(
+      std::min<std::size_t>(taken.size() + taken.size() / 8, paxos::detail::kBatchBytesMax));
+  return taken;
 }
 
 }  // namespace
 
 struct NearPort::Link final : net::Flushable, std::enable_shared_from_this<Link> {
-  struct Responses {
-    std::string bytes;
-    std::vector<std::size_t> sizes;
-  };
-
   Link(net::Runtime& loop, NearConnection::Events told) : client(&loop), events(std::move(told)) {}
 
   // ---- from any thread
@@ -44,42 +41,37 @@ struct NearPort::Link final : net::Flushable, std::enable_shared_from_this<Link>
   }
 
   // ---- on the server's loop
-  // Null if there is none. The client then tells of its next request.
-  const SessionRequest* NextRequest() {
-    if (served == serving.size()) {
-      served = 0;
-      serving.clear();
+  // None if there is none. The client then tells of its next request.
+  std::optional<std::string_view> NextRequest() {
+    if (unserved.empty()) {
       const std::lock_guard lock(mutex);
       if (batches.empty()) {
         is_being_served = false;
-        return nullptr;
+        return std::nullopt;
       }
       serving = std::move(batches.front());
       batches.pop_front();
+      unserved = serving;
     }
-    return &serving[served++];
+    return paxos::detail::TakeFromBatch(unserved);
   }
   void Flush() override {
-    unread_bytes += queued.bytes.size();
-    Tell([this, responses = std::exchange(queued, {})] { Deliver(responses); });
+    unread_bytes += queued.size();
+    Tell([this, responses = TakeBatch(queued)] { Deliver(responses); });
   }
-  [[nodiscard]] std::size_t queued_bytes() const { return unread_bytes + queued.bytes.size(); }
+  [[nodiscard]] std::size_t queued_bytes() const { return unread_bytes + queued.size(); }
 
   // ---- on the client's loop
   // True: the server has to be told.
-  bool AddRequests(std::vector<SessionRequest> more) {
+  bool AddRequests(std::string more) {
     const std::lock_guard lock(mutex);
     batches.push_back(std::move(more));
     return !std::exchange(is_being_served, true);
   }
-  void Deliver(const Responses& responses) {
-    unread_bytes -= responses.bytes.size();
-    std::string_view rest = responses.bytes;
-    for (const std::size_t size : responses.sizes) {
-      if (const Status read = events.on_response(rest.substr(0, size)); !read.ok())
-        return End(read);
-      rest.remove_prefix(size);
-    }
+  void Deliver(std::string_view responses) {
+    unread_bytes -= responses.size();
+    while (const auto response = paxos::detail::TakeFromBatch(responses))
+      if (const Status read = events.on_response(*response); !read.ok()) return End(read);
   }
   void End(const Status& why) {
     Silence();
@@ -93,16 +85,16 @@ struct NearPort::Link final : net::Flushable, std::enable_shared_from_this<Link>
 
   std::mutex mutex;      // for the next three
   net::Runtime* client;  // only the client's loop changes it
-  std::deque<std::vector<SessionRequest>> batches;
+  std::deque<std::string> batches;
   bool is_being_served = false;
   const NearConnection::Events events;
   bool is_connected = false;
   std::atomic<std::size_t> unread_bytes = 0;
   std::atomic<bool> is_cut_off = false;
   ConnectionId id;  // the server's
-  std::vector<SessionRequest> serving;
-  std::size_t served = 0;  // of those
-  Responses queued;        // in this turn of the server
+  std::string serving;
+  std::string_view unserved;  // the rest of that batch
+  std::string queued;         // the responses of the server's turn
 };
 
 // ---- the server's end -----------------------------------------------------------------------
@@ -148,11 +140,12 @@ void NearPort::OnConnection(const std::shared_ptr<Link>& link) {
 void NearPort::Serve(const std::shared_ptr<Link>& link) {
   const std::size_t bytes_max = net::RuntimeOptions{}.read_bytes_max;
   for (std::size_t bytes = 0; bytes < bytes_max;) {
-    const SessionRequest* request = link->is_cut_off ? nullptr : link->NextRequest();
-    if (request == nullptr) return;
-    bytes += WireBytesOf(*request);
+    const auto encoded = link->is_cut_off ? std::nullopt : link->NextRequest();
+    if (!encoded) return;
+    bytes += kFrameHeaderBytes + encoded->size();
+    const SessionRequest& request = **requests_.Read(*encoded);
     const Status taken =
-        events_->OnRequest({link->id, request->id}, request->body, /*is_admin=*/true);
+        events_->OnRequest({link->id, request.id}, request.body, /*is_admin=*/true);
     if (!taken.ok()) link->CutOff(taken);
   }
   Post([this, link] { Serve(link); });
@@ -170,9 +163,8 @@ void NearPort::Send(ConnectionId to, std::string_view response) {
   Link& link = *found->second;
   if (link.queued_bytes() >= ClientConnectionOptions().write_bytes_max)
     return link.CutOff({ErrorCode::kOverloaded, "too many replies waited for this client's loop"});
-  if (link.queued.sizes.empty()) runtime_->FlushAtTurnEnd(found->second);
-  link.queued.bytes.append(response);
-  link.queued.sizes.push_back(response.size());
+  if (link.queued.empty()) runtime_->FlushAtTurnEnd(found->second);
+  paxos::detail::AppendToBatch([&](std::string* out) { out->append(response); }, &link.queued);
 }
 
 void NearPort::SendToAll(std::string_view response) {
@@ -187,10 +179,27 @@ bool NearPort::HasRoom(ConnectionId connection) const {
 
 // ---- the client's end -----------------------------------------------------------------------
 
+struct NearConnection::Unsent final : net::Flushable {
+  Unsent(std::shared_ptr<NearPort> to, std::shared_ptr<NearPort::Link> over)
+      : port(std::move(to)), link(std::move(over)) {}
+
+  void Flush() override {
+    if (!batch.empty() && link->is_connected && link->AddRequests(TakeBatch(batch)))
+      port->Post([to = port, over = link] { to->Serve(over); });
+  }
+
+  const std::shared_ptr<NearPort> port;
+  const std::shared_ptr<NearPort::Link> link;
+  std::string batch;
+};
+
 // It waits for the server's answer, so no requests pile up at a loop that hangs. If the server ends
 // first, the client's time-out for connecting ends the attempt.
 NearConnection::NearConnection(net::Runtime& runtime, std::shared_ptr<NearPort> port, Events events)
-    : port_(std::move(port)), link_(std::make_shared<NearPort::Link>(runtime, std::move(events))) {
+    : runtime_(runtime),
+      port_(std::move(port)),
+      link_(std::make_shared<NearPort::Link>(runtime, std::move(events))),
+      unsent_(std::make_shared<Unsent>(port_, link_)) {
   port_->Post([to = port_, link = link_] { to->OnConnection(link); });
 }
 
@@ -199,10 +208,12 @@ NearConnection::~NearConnection() {
   port_->Post([to = port_, link = link_] { to->OnGone(*link); });
 }
 
-void NearConnection::Send(std::vector<SessionRequest> requests) {
-  if (requests.empty() || !is_connected()) return;
-  if (link_->AddRequests(std::move(requests)))
-    port_->Post([to = port_, link = link_] { to->Serve(link); });
+void NearConnection::Send(RequestId id, const SessionRequestBody& body) {
+  if (!is_connected()) return;
+  if (unsent_->batch.empty()) runtime_.FlushAtTurnEnd(unsent_);
+  paxos::detail::AppendToBatch(std::pair<RequestId, const SessionRequestBody&>(id, body),
+                               &unsent_->batch);
+  if (unsent_->batch.size() >= paxos::detail::kBatchBytesMax) unsent_->Flush();
 }
 
 bool NearConnection::is_connected() const { return link_->is_connected; }

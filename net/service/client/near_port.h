@@ -10,9 +10,9 @@
 #include <mutex>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "net/runtime.h"
+#include "net/service/server/request_reader.h"
 #include "paxos/session/protocol.h"
 #include "paxos/session/requests.h"
 
@@ -57,6 +57,7 @@ class NearPort {
   std::string address_;
 
   ClientPortEvents* events_ = nullptr;
+  RequestReader requests_;
   ConnectionId last_ = kBeforeFirst;
   std::map<ConnectionId, std::shared_ptr<Link>> links_;
 };
@@ -77,12 +78,17 @@ class NearConnection {
   NearConnection(const NearConnection&) = delete;
   NearConnection& operator=(const NearConnection&) = delete;
 
-  void Send(std::vector<SessionRequest> requests);
+  // The requests of a turn leave as a batch at its end.
+  void Send(RequestId id, const SessionRequestBody& body);
   [[nodiscard]] bool is_connected() const;
 
  private:
+  struct Unsent;
+
+  net::Runtime& runtime_;
   const std::shared_ptr<NearPort> port_;
   const std::shared_ptr<NearPort::Link> link_;
+  const std::shared_ptr<Unsent> unsent_;
 };
 
 }  // namespace paxos::service::detail

@@ -38,8 +38,9 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   }
 
   Status OnRequest(const Frame& frame) override {
-    const auto request = Decode<SessionRequest>(frame.payload);
-    if (!request) return request.error();
+    const auto read = owner_.requests_.Read(frame.payload);
+    if (!read) return read.error();
+    const SessionRequest* const request = *read;
     if (is_known_) return owner_.events_.OnRequest({id(), request->id}, request->body, is_admin_);
     const Refused refused{"this cluster serves only clients that show one of its certificates"};
     connection().Send(FrameType::kClientResponse, 0, SessionResponse{request->id, refused});

@@ -53,6 +53,7 @@ class ClientPorts final {
   ClusterId cluster_{};
   bool has_tls_ = false;
   std::string own_user_;
+  detail::RequestReader requests_;
   net::detail::ClientListener clients_;
   const std::shared_ptr<detail::NearPort> near_ = std::make_shared<detail::NearPort>();
 };

@@ -396,9 +396,9 @@ void Server::Submit(const Asker& asker, const SessionCall& call) {
   if (!called_at_) called_at_ = net::Now();
   const std::optional<bool> needs_user = apply_.NeedsUsers();
   if (!needs_user) return OnAnswer(asker, RetryReason::kOverloaded);
-  const std::string user(*needs_user ? ports_.UserOf(asker.connection) : "");
-  if (user.empty()) return sessions_.Submit(*called_at_, asker, call);
-  sessions_.SubmitAs(*called_at_, asker, user, call);
+  const std::string_view user = *needs_user ? ports_.UserOf(asker.connection) : "";
+  if (user.empty()) return sessions_.SubmitCall(*called_at_, asker, call);
+  sessions_.SubmitAs(*called_at_, asker, std::string(user), call);
 }
 
 void Server::On(const Asker& asker, const ReadEmitted& read) {
@@ -435,7 +435,8 @@ void Server::OnAnswer(const Asker& asker, ServerAnswer answer) {
 }
 
 void Server::On(const Asker& asker, const Question& question) {
-  sessions_.Read(net::Now(), asker, [this, asked = question.payload](const Asker& to) mutable {
+  if (!called_at_) called_at_ = net::Now();
+  sessions_.Read(*called_at_, asker, [this, asked = question.payload](const Asker& to) mutable {
     AskMachine(to, std::move(asked), std::nullopt);
   });
 }

@@ -126,7 +126,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   detail::LeadReporter lead_;
   decltype(ServiceOptions::on_members) on_members_;
   bool has_told_members_ = false;
-  std::optional<Instant> called_at_;         // of the first call of this turn
+  std::optional<Instant> called_at_;         // of the first call or question of this turn
   std::unique_ptr<FirstStart> first_start_;  // until that has its verdict
   std::uint64_t members_version_ = 0;        // that the clients were told
   detail::History* history_ = nullptr;

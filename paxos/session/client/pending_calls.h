@@ -9,12 +9,13 @@
 #include <string>
 #include <vector>
 
+#include "paxos/session/ascending_map.h"
 #include "paxos/session/client/ended_call.h"
 #include "paxos/session/client_call_table.h"
 
 namespace paxos::detail {
 
-class PendingCalls : public BasicCallTable<ClientCall> {
+class PendingCalls : public BasicCallTable<ClientCall, AscendingMap<CallId, ClientCall>> {
  public:
   // ---- new calls
   CallId Enqueue(ClientCall&& call, Instant deadline);

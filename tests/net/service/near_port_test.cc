@@ -26,6 +26,10 @@ class NearPortTest : public testing::Test, ClientPortEvents {
     runtime.Post([&runtime] { runtime.Stop(); });
     runtime.Run();
   }
+  void Send(const std::vector<SessionRequest>& batch) {
+    for (const SessionRequest& request : batch) connection_->Send(request.id, request.body);
+    client_.Flush();
+  }
   void Settle() {
     RunPosted(server_);
     RunPosted(client_);
@@ -49,28 +53,28 @@ class NearPortTest : public testing::Test, ClientPortEvents {
 };
 
 TEST_F(NearPortTest, KeepsTheOrder) {
-  connection_->Send({{RequestId{1}}, {RequestId{2}}});
-  connection_->Send({{RequestId{3}}});
+  Send({{RequestId{1}}, {RequestId{2}}});
+  Send({{RequestId{3}}});
   Settle();
   EXPECT_EQ(heard_, "123");
 }
 
 TEST_F(NearPortTest, ATurnServesAsMuchAsOneReadOfASocket) {
   const Question half{std::string(net::RuntimeOptions{}.read_bytes_max / 2, 'x')};
-  connection_->Send({{RequestId{1}, half}, {RequestId{2}, half}, {RequestId{3}, half}});
-  connection_->Send({{RequestId{4}}});
+  Send({{RequestId{1}, half}, {RequestId{2}, half}, {RequestId{3}, half}});
+  Send({{RequestId{4}}});
   Settle();
   EXPECT_EQ(heard_, "12");
-  connection_->Send({{RequestId{5}}});
+  Send({{RequestId{5}}});
   Settle();
   EXPECT_EQ(heard_, "12345");
-  connection_->Send({{RequestId{6}}});
+  Send({{RequestId{6}}});
   Settle();
   EXPECT_EQ(heard_, "123456");
 }
 
 TEST_F(NearPortTest, AClientThatHasLeftHearsNothingMore) {
-  connection_->Send({{RequestId{1}}});
+  Send({{RequestId{1}}});
   RunPosted(server_);
   connection_.reset();
   Settle();
