@@ -32,7 +32,7 @@ class BinaryReader {
   using is_saving = std::false_type;
   using is_loading = std::true_type;
 
-  // `in` must outlive the reader; what is read does not refer to it.
+  // `in` must outlive the reader; only ReadView refers to it.
   explicit BinaryReader(std::string_view in, unsigned version = kFormatVersion)
       : next_(in.data()), end_(in.data() + in.size()), begin_(in.data()), version_(version) {}
 
@@ -94,6 +94,12 @@ class BinaryReader {
     const std::size_t size = ReadSize("length");
     if (size == 0) return value.clear();
     ReadBytes(size, value);
+  }
+
+  // Reads a string without copying it: the result points into the input.
+  std::string_view ReadView() {
+    const std::size_t size = ReadSize("length");
+    return {std::exchange(next_, next_ + size), size};
   }
 
   template <shape::ByteArray T>

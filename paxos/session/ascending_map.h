@@ -96,19 +96,30 @@ class AscendingMap {
     return {this, places_.size() - 1};
   }
 
-  void erase(Iterator entry) {
-    EraseAfter(entry, [](Value& /*value*/) {});
-  }
-  // `last_use(value)` runs when the entry is out of the map, and may change the map.
-  template <class Use>
-  void EraseAfter(Iterator entry, const Use& last_use) {
+  // An entry that is out of the map. It must not outlive the map, which reuses its memory.
+  class Extracted {
+   public:
+    Extracted(AscendingMap& map, Node node) : map_(map), node_(std::move(node)) {}
+    Extracted(const Extracted&) = delete;
+    Extracted& operator=(const Extracted&) = delete;
+    ~Extracted() {
+      node_->reset();
+      if (map_.spare_.size() < kSpareMax) map_.spare_.push_back(std::move(node_));
+    }
+    [[nodiscard]] Value& mapped() const { return (*node_)->second; }
+
+   private:
+    AscendingMap& map_;
+    Node node_;
+  };
+
+  Extracted extract(Iterator entry) {
     Node node = std::move(places_[entry.at_].node);
     first_ = FirstTakenFrom(first_);
-    if (--size_ <= places_.size() / 4) CloseGaps();
-    last_use((*node)->second);
-    node->reset();
-    if (spare_.size() < kSpareMax) spare_.push_back(std::move(node));
+    if (--size_ <= places_.size() / 8) CloseGaps();
+    return {*this, std::move(node)};
   }
+  void erase(Iterator entry) { extract(entry); }
 
  private:
   static constexpr std::size_t kSpareMax = 1024;

@@ -390,6 +390,16 @@ void SessionClient::OnAnswer(Instant now, LinkId link, RequestId request,
   std::visit([&](const auto& each) { On(now, id, each); }, answer);
 }
 
+void SessionClient::OnReply(Instant now, LinkId link, RequestId id, std::string_view reply) {
+  ClientCall* const call = calls_.Find(CallId(id.value()));
+  if (call == nullptr || !call->MayWait() || call->sendings == 0 || !link_.IsUp() ||
+      !link_.IsCurrent(link))
+    return OnAnswer(now, link, id, CommandResult{CallAnswered{std::string(reply)}});
+  link_.OnAnswer();
+  link_.OnProgress();
+  CompleteAnswered(CallId(id.value()), *call, reply);
+}
+
 void SessionClient::On(Instant now, CallId id, const CommandResult& result) {
   link_.OnProgress();
   const SessionRequestBody& body = calls_.Find(id)->body;
@@ -506,9 +516,13 @@ void SessionClient::OnCallResult(Instant now, CallId id, const SessionResult& re
     return OnSessionError(now, id, *error);
   const auto* answered = std::get_if<CallAnswered>(&result);
   if (answered == nullptr) return LeaveServer(now);
-  validity_.Acknowledge(*calls_.Find(id)->first_sent);
+  CompleteAnswered(id, *calls_.Find(id), answered->payload);
+}
+
+void SessionClient::CompleteAnswered(CallId id, ClientCall& call, std::string_view reply) {
+  validity_.Acknowledge(*call.first_sent);
   if (renewal_ == id) return calls_.Remove(id);
-  calls_.CompleteAnswered(id, *answered);
+  calls_.CompleteAnswered(id, call, reply);
 }
 
 // Brings the final reply of the call it withdrew, which may have come by itself meanwhile.

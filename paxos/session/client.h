@@ -33,6 +33,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -106,6 +107,8 @@ class SessionClient {
   // Or could not be connected.
   void OnDisconnected(Instant now, LinkId link);
   void OnAnswer(Instant now, LinkId link, RequestId id, const SessionAnswer& answer);
+  // Does what OnAnswer does for a CallAnswered, for an owner that has not decoded the answer.
+  void OnReply(Instant now, LinkId link, RequestId id, std::string_view reply);
   // The server says that it is working on what it owes. It is not left for an answer_timeout.
   void OnBusy(Instant now, LinkId link) {
     if (link_.IsUp() && link_.IsCurrent(link)) retries_.OnBusy(now);
@@ -186,6 +189,7 @@ class SessionClient {
   void OnOpened(CallId id, const SessionResult& result);
   void OnRenewed(CallId id, const SessionResult& result);
   void OnCallResult(Instant now, CallId id, const SessionResult& result);
+  void CompleteAnswered(CallId id, ClientCall& call, std::string_view reply);
   void OnCancelResult(Instant now, CallId id, const SessionResult& result);
   void OnSessionError(Instant now, CallId id, SessionError error);
   void NoteWaiting(CallId id);

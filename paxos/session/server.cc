@@ -18,8 +18,10 @@ void AppendBody(const Answer& answer, std::string* out) {
   EncodeTo(answer, out);
 }
 
-// The cluster knows a cancel by its seq. Only the connection knows an Open or a Close.
+// By which the cluster knows the command; none: only its connection does.
 std::optional<CallKey> CallIn(const SessionCommand& command) {
+  if (const auto* call = std::get_if<SessionCall>(&command))
+    return CallKey{call->session, call->seq};
   if (const auto* cancel = std::get_if<CancelCall>(&command))
     return CallKey{cancel->session, cancel->seq};
   return std::nullopt;
@@ -77,8 +79,6 @@ Status SessionServer::Start(Instant now,
 
 void SessionServer::Submit(Instant now, const Asker& asker, const SessionCommand& command,
                            Urgency urgency) {
-  if (const auto* call = std::get_if<SessionCall>(&command))
-    return SubmitCall(now, asker, *call, urgency);
   const std::optional<ProposalId> id = Admit(now, asker, CallIn(command));
   if (!id) return;
   const bool gives_back =
@@ -86,12 +86,10 @@ void SessionServer::Submit(Instant now, const Asker& asker, const SessionCommand
   node_.Propose(now_, *id, EncodeCommand(command), gives_back ? Urgency::kGivesBack : urgency);
 }
 
-void SessionServer::SubmitCall(Instant now, const Asker& asker, const SessionCall& call,
-                               Urgency urgency) {
-  const std::optional<ProposalId> id = Admit(now, asker, CallKey{call.session, call.seq});
-  const std::pair<std::uint8_t, const SessionCall&> command(
-      FirstByteOf<SessionCall, SessionCommand>(), call);
-  if (id) node_.Propose(now_, *id, Encode(command), urgency);
+void SessionServer::SubmitEncoded(Instant now, const Asker& asker, const CallKey& key,
+                                  std::string_view command) {
+  if (const std::optional<ProposalId> id = Admit(now, asker, key))
+    node_.Propose(now_, *id, Command(command));
 }
 
 void SessionServer::SubmitAs(Instant now, const Asker& asker, const std::string& user,

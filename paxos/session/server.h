@@ -95,9 +95,6 @@ class SessionServer final : private NodeEvents {
   // for: then it is taken when the log has no room for anything new. Cancel and Close always are.
   void Submit(Instant now, const Asker& asker, const SessionCommand& command,
               Urgency urgency = Urgency::kUser);
-  // Submits a call without copying it into a SessionCommand.
-  void SubmitCall(Instant now, const Asker& asker, const SessionCall& call,
-                  Urgency urgency = Urgency::kUser);
   // The same for a call whose Apply is to be told CallContext::user.
   void SubmitAs(Instant now, const Asker& asker, const std::string& user, const SessionCall& call);
   // Instead of Submit, for a call that the service does not want to let in. The asker is told `why`
@@ -155,7 +152,9 @@ class SessionServer final : private NodeEvents {
   // Requests that are owed an answer.
   [[nodiscard]] std::size_t pending() const { return requests_.size(); }
 
-  // ---- internal, for an ApplyScheduler
+  // ---- internal, for a Service and its ApplyScheduler
+  // Submits a call as its client has encoded it. `command` must be a SessionCommand with that key.
+  void SubmitEncoded(Instant now, const Asker& asker, const CallKey& key, std::string_view command);
   // Until then, a read that cannot be confirmed is told to try again here, and not at the leader.
   void KeepReadersUntil(Instant time) { keeps_readers_until_ = time; }
   [[nodiscard]] Instant time_of_input() const { return now_; }

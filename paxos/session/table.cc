@@ -13,9 +13,9 @@ namespace paxos {
 namespace {
 
 // The bytes of SessionResult(CallAnswered{payload}).
-std::string EncodeAnswered(const std::string& payload) {
+void AppendAnswered(const std::string& payload, std::string* out) {
   constexpr std::uint8_t kIndex = FirstByteOf<CallAnswered, SessionResult>();
-  return Encode(std::pair<std::uint8_t, const std::string&>(kIndex, payload));
+  EncodeTo(std::pair<std::uint8_t, const std::string&>(kIndex, payload), out);
 }
 
 Applied AppliedWith(const SessionResult& result) { return Applied{EncodeResult(result), {}}; }
@@ -62,15 +62,19 @@ Applied SessionTable::Execute(const ApplyContext& context, std::string_view comm
   // Nearly all are calls, which need no variant and no allocation.
   if (has_user || BeginsAs<SessionCall, SessionCommand>(command)) {
     BinaryReader reader(command.substr(1));
-    user_.clear();
-    if (has_user) reader.Read(user_);
-    reader.Read(call_);
-    reader.ExpectEnd();
-    return reader.ok() ? On(context, call_, user_) : AppliedWith(SessionError::kBadCommand);
+    const std::string_view user = has_user ? reader.ReadView() : "";
+    detail::CallView call;
+    return call.ReadRest(reader) ? On(context, call, user) : AppliedWith(SessionError::kBadCommand);
   }
   const Result<SessionCommand> decoded = Decode<SessionCommand>(command);
   if (!decoded) return AppliedWith(SessionError::kBadCommand);
-  return std::visit([&](const auto& alternative) { return On(context, alternative); }, *decoded);
+  const auto execute = [&]<class Kind>(const Kind& each) {
+    if constexpr (std::is_same_v<Kind, SessionCall>)
+      return AppliedWith(SessionError::kBadCommand);  // calls were read above
+    else
+      return On(context, each);
+  };
+  return std::visit(execute, *decoded);
 }
 
 // ---- commands -------------------------------------------------------------------------------
@@ -91,7 +95,7 @@ Applied SessionTable::On(const ApplyContext& context, const OpenSession& open) {
   return AppliedWith(SessionOpened{id, session.ttl});
 }
 
-Applied SessionTable::On(const ApplyContext& context, const SessionCall& call,
+Applied SessionTable::On(const ApplyContext& context, const detail::CallView& call,
                          std::string_view user) {
   if (inner_.IsRevoked(call.session)) return AppliedWith(SessionError::kExpired);
   Session* const found = Find(call.session);
@@ -108,7 +112,7 @@ Applied SessionTable::On(const ApplyContext& context, const SessionCall& call,
       call.payload);
   Applied applied;
   if (outcome.reply.has_value()) {
-    applied.reply = EncodeAnswered(*outcome.reply);
+    AppendAnswered(*outcome.reply, &applied.reply.emplace());
     Keep(session, seen, *applied.reply);
   }
   if (!outcome.late.empty()) AnswerLate(std::move(outcome.late), applied);
@@ -244,7 +248,8 @@ void SessionTable::AnswerLate(std::vector<LateReply> late, Applied& applied) {
     const bool waits = call != nullptr && !*call;
     if (!waits && inner_.DropsStrayReply(answer)) continue;
     PAXOS_CHECK("X1", waits, answer.session, answer.seq);
-    std::string reply = EncodeAnswered(answer.payload);
+    std::string reply;
+    AppendAnswered(answer.payload, &reply);
     Keep(*session, session->calls.FindOrAdd(answer.seq), reply);
     applied.session_replies.push_back(SessionReply{answer.session, answer.seq, std::move(reply)});
   }

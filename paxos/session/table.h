@@ -45,6 +45,7 @@
 #include <vector>
 
 #include "paxos/hash_index.h"
+#include "paxos/session/call_view.h"
 #include "paxos/session/command.h"
 #include "paxos/session/kept_events.h"
 #include "paxos/session/seen_calls.h"
@@ -178,7 +179,7 @@ class SessionTable final : public StateMachine {
 
   Applied Execute(const ApplyContext& context, std::string_view command);
   Applied On(const ApplyContext& context, const OpenSession& open);
-  Applied On(const ApplyContext& context, const SessionCall& call, std::string_view user = {});
+  Applied On(const ApplyContext& context, const detail::CallView& call, std::string_view user);
   Applied On(const ApplyContext& context, const CancelCall& cancel);
   Applied On(const ApplyContext& context, const RenewSessions& renew);
   Applied On(const ApplyContext& context, const CloseSession& close);
@@ -236,8 +237,6 @@ class SessionTable final : public StateMachine {
   // nobody looks, or all may have changed.
   mutable std::optional<std::vector<SessionId>> changed_;
   // ---- kept from one command to the next, to save allocations
-  SessionCall call_;
-  std::string user_;
   std::vector<EmittedEvent> emitted_;
 };
 

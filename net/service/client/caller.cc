@@ -6,6 +6,7 @@
 
 #include "net/service/names.h"
 #include "net/tls/wanted_cluster.h"
+#include "paxos/session/call_view.h"
 
 namespace paxos::service {
 namespace {
@@ -129,9 +130,7 @@ void Caller::PassQuestionsTo(Caller& reader) {
     calls_.StopAsking(id);
     const Duration left = held.deadline == kNever ? kNoTimeLimit : held.deadline - net::Now();
     const CallId there = reader.Ask(held.inquiry, left, nullptr);
-    awaited_.EraseAfter(awaited_.find(id), [&](Awaited& awaited) {
-      reader.awaited_.find(there)->second = std::move(awaited);
-    });
+    reader.awaited_.find(there)->second = std::move(awaited_.extract(awaited_.find(id)).mapped());
     passed_[id] = [&reader, there] { reader.Cancel(there); };
   }
 }
@@ -278,16 +277,16 @@ void Caller::Deliver(EndedCall& ended) {
   if (!held_.empty()) held_.erase(ended.call);
   const auto found = awaited_.find(ended.call);
   if (found == awaited_.end()) return;
-  awaited_.EraseAfter(found, [&](const Awaited& awaited) {
-    if (awaited.give_up_at != kNever) give_ups_.Erase({awaited.give_up_at, ended.call});
-    const Callback<std::string>& on_end = awaited.on_end;
-    if (auto* call = std::get_if<CallAnswered>(&ended.end)) return on_end(std::move(call->payload));
-    if (auto* question = std::get_if<QuestionAnswered>(&ended.end))
-      return on_end(std::move(question->payload));
-    const auto* error = std::get_if<CallError>(&ended.end);
-    if (error == nullptr) return on_end(std::string());
-    on_end(WithEffectOf(awaited.kind, Explain(*error, awaited)));
-  });
+  const auto removed = awaited_.extract(found);
+  const Awaited& awaited = removed.mapped();
+  if (awaited.give_up_at != kNever) give_ups_.Erase({awaited.give_up_at, ended.call});
+  const Callback<std::string>& on_end = awaited.on_end;
+  if (auto* call = std::get_if<CallAnswered>(&ended.end)) return on_end(std::move(call->payload));
+  if (auto* question = std::get_if<QuestionAnswered>(&ended.end))
+    return on_end(std::move(question->payload));
+  const auto* error = std::get_if<CallError>(&ended.end);
+  if (error == nullptr) return on_end(std::string());
+  on_end(WithEffectOf(awaited.kind, Explain(*error, awaited)));
 }
 
 void Caller::NoteDelay(const SessionResponse& response) {
@@ -451,6 +450,13 @@ void Caller::EndChanges() {
 }
 
 Status Caller::OnResponse(std::string_view payload) {
+  if (!answered_at_) answered_at_ = net::Now();
+  if (const auto answered = paxos::detail::ViewOfReply(payload);
+      answered && answered->id != kTieRequest) {
+    trouble_.clear();
+    calls_.OnReply(*answered_at_, link_, answered->id, answered->reply);
+    return Status::Ok();
+  }
   const auto response = Decode<SessionResponse>(payload);
   if (!response) return response.error();
   if (response->id == kTieRequest) {
@@ -478,7 +484,6 @@ Status Caller::OnResponse(std::string_view payload) {
       std::holds_alternative<CallWaits>(response->answer))
     trouble_.clear();
   NoteDelay(*response);
-  if (!answered_at_) answered_at_ = net::Now();
   calls_.OnAnswer(*answered_at_, link_, response->id, response->answer);
   return Status::Ok();
 }

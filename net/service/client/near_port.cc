@@ -143,9 +143,7 @@ void NearPort::Serve(const std::shared_ptr<Link>& link) {
     const auto encoded = link->is_cut_off ? std::nullopt : link->NextRequest();
     if (!encoded) return;
     bytes += kFrameHeaderBytes + encoded->size();
-    const SessionRequest& request = **requests_.Read(*encoded);
-    const Status taken =
-        events_->OnRequest({link->id, request.id}, request.body, /*is_admin=*/true);
+    const Status taken = PassRequest(*events_, link->id, *encoded, /*is_admin=*/true);
     if (!taken.ok()) link->CutOff(taken);
   }
   Post([this, link] { Serve(link); });

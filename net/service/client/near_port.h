@@ -12,7 +12,6 @@
 #include <string_view>
 
 #include "net/runtime.h"
-#include "net/service/server/request_reader.h"
 #include "paxos/session/protocol.h"
 #include "paxos/session/requests.h"
 
@@ -57,7 +56,6 @@ class NearPort {
   std::string address_;
 
   ClientPortEvents* events_ = nullptr;
-  RequestReader requests_;
   ConnectionId last_ = kBeforeFirst;
   std::map<ConnectionId, std::shared_ptr<Link>> links_;
 };

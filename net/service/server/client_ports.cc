@@ -6,6 +6,7 @@
 #include "net/service/admin/download.h"
 #include "net/service/certificates.h"
 #include "net/service/protocol.h"
+#include "paxos/session/call_view.h"
 
 namespace paxos::service {
 namespace {
@@ -16,6 +17,22 @@ constexpr Duration kStrangersPatience = std::chrono::seconds{5};
 std::string UserOfServer(NodeId node) { return "server:" + ShortText(node); }
 
 }  // namespace
+
+Status detail::PassRequest(ClientPortEvents& events, ConnectionId from, std::string_view bytes,
+                           bool is_admin) {
+  static_assert(FirstByteOf<SessionCall, SessionRequestBody>() ==
+                FirstByteOf<SessionCall, SessionCommand>());
+  BinaryReader reader(bytes);
+  Asker asker{from};
+  reader.Read(asker.request);
+  const std::string_view body = bytes.substr(bytes.size() - reader.remaining());
+  paxos::detail::CallView call;
+  if (paxos::detail::ReadsAlternative<SessionCall, SessionRequestBody>(reader) &&
+      call.ReadRest(reader) && events.TakeCall(asker, {call.session, call.seq}, body, is_admin))
+    return Status::Ok();
+  const auto request = Decode<SessionRequest>(bytes);
+  return request ? events.OnRequest(asker, request->body, is_admin) : request.error();
+}
 
 class ClientPorts::Port final : public net::detail::ClientListener::Client {
  public:
@@ -38,10 +55,9 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   }
 
   Status OnRequest(const Frame& frame) override {
-    const auto read = owner_.requests_.Read(frame.payload);
-    if (!read) return read.error();
-    const SessionRequest* const request = *read;
-    if (is_known_) return owner_.events_.OnRequest({id(), request->id}, request->body, is_admin_);
+    if (is_known_) return detail::PassRequest(owner_.events_, id(), frame.payload, is_admin_);
+    const auto request = Decode<SessionRequest>(frame.payload);
+    if (!request) return request.error();
     const Refused refused{"this cluster serves only clients that show one of its certificates"};
     connection().Send(FrameType::kClientResponse, 0, SessionResponse{request->id, refused});
     return Status::Ok();

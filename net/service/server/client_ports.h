@@ -19,9 +19,20 @@ class ClientPortEvents {
   virtual ~ClientPortEvents() = default;
   // `is_admin`: the client may change the members. An error closes the connection.
   virtual Status OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) = 0;
+  // Is offered each call first, as the command that it is in the log. False: OnRequest gets it.
+  virtual bool TakeCall(const Asker& /*asker*/, const CallKey& /*key*/,
+                        std::string_view /*command*/, bool /*is_admin*/) {
+    return false;
+  }
   virtual void OnClient(ConnectionId connection) = 0;
   virtual void OnClientGone(ConnectionId connection) = 0;
 };
+
+namespace detail {
+// Gives `events` an encoded SessionRequest. An error closes the connection.
+Status PassRequest(ClientPortEvents& events, ConnectionId from, std::string_view bytes,
+                   bool is_admin);
+}  // namespace detail
 
 class ClientPorts final {
  public:
@@ -53,7 +64,6 @@ class ClientPorts final {
   ClusterId cluster_{};
   bool has_tls_ = false;
   std::string own_user_;
-  detail::RequestReader requests_;
   net::detail::ClientListener clients_;
   const std::shared_ptr<detail::NearPort> near_ = std::make_shared<detail::NearPort>();
 };

@@ -347,13 +347,27 @@ Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, boo
     sessions_.Submit(net::Now(), asker, opening);
   };
   const auto use = [&](const auto& request) {
+    if (IsAdmitted(asker.connection, request.session, is_admin)) return Act(asker, body);
     if (is_admin) return ActIfAdmitted(asker, body, {request.session});
-    const SessionId* const admitted = admitted_.Find(asker.connection);
-    if (admitted != nullptr && *admitted == request.session) return Act(asker, body);
     ActIfAdmitted(asker, body, {request.session, OwnerOf(asker.connection)});
   };
   std::visit(Each{inquire, open, use}, body);
   return Status::Ok();
+}
+
+bool Server::TakeCall(const Asker& asker, const CallKey& key, std::string_view command,
+                      bool is_admin) {
+  if (!IsAdmitted(asker.connection, key.session, is_admin) || apply_.NeedsUsers().value_or(true))
+    return false;
+  sessions_.SubmitEncoded(TimeOfCalls(), asker, key, command);
+  return true;
+}
+
+// The gate need not be asked again.
+bool Server::IsAdmitted(ConnectionId connection, SessionId session, bool is_admin) const {
+  if (is_admin) return !gate_.HasUncheckedTies(connection);
+  const SessionId* const admitted = admitted_.Find(connection);
+  return admitted != nullptr && *admitted == session;
 }
 
 paxos::detail::SessionOwner Server::OwnerOf(ConnectionId connection) const {
@@ -365,7 +379,6 @@ paxos::detail::SessionOwner Server::OwnerOf(ConnectionId connection) const {
 void Server::ActIfAdmitted(const Asker& asker, const SessionRequestBody& body,
                            const paxos::detail::SessionGate::Use& use) {
   using Finding = paxos::detail::SessionGate::Finding;
-  if (!use.owner && !gate_.HasUncheckedTies(asker.connection)) return Act(asker, body);
   if (gate_.Admits(asker.connection, use)) {
     if (use.owner) admitted_[asker.connection] = use.session;
     return Act(asker, body);
@@ -392,13 +405,17 @@ void Server::Act(const Asker& asker, const SessionRequestBody& body) {
 }
 
 // The calls of a turn share one reading of the clocks. Entries get their time when the turn ends.
-void Server::Submit(const Asker& asker, const SessionCall& call) {
+Instant Server::TimeOfCalls() {
   if (!called_at_) called_at_ = net::Now();
+  return *called_at_;
+}
+
+void Server::Submit(const Asker& asker, const SessionCall& call) {
   const std::optional<bool> needs_user = apply_.NeedsUsers();
   if (!needs_user) return OnAnswer(asker, RetryReason::kOverloaded);
   const std::string_view user = *needs_user ? ports_.UserOf(asker.connection) : "";
-  if (user.empty()) return sessions_.SubmitCall(*called_at_, asker, call);
-  sessions_.SubmitAs(*called_at_, asker, std::string(user), call);
+  if (user.empty()) return sessions_.Submit(TimeOfCalls(), asker, call);
+  sessions_.SubmitAs(TimeOfCalls(), asker, std::string(user), call);
 }
 
 void Server::On(const Asker& asker, const ReadEmitted& read) {
@@ -429,14 +446,15 @@ std::string Server::MembersNews() const {
 void Server::OnAnswer(const Asker& asker, ServerAnswer answer) {
   if (std::holds_alternative<RetryReason>(answer) && asker.request != RequestId{})
     apply_.OnPushedBack(asker.connection);
-  if (ports_.Send(asker, EncodeResponse(asker.request, answer))) return;
+  EncodeTo(asker.request, &response_);
+  AppendAnswer(answer, &response_);
+  if (SendResponse(asker)) return;
   const Refused refused{kCallTookEffect + TooLarge("its reply")};
   ports_.Send(asker, EncodeResponse(asker.request, refused));
 }
 
 void Server::On(const Asker& asker, const Question& question) {
-  if (!called_at_) called_at_ = net::Now();
-  sessions_.Read(*called_at_, asker, [this, asked = question.payload](const Asker& to) mutable {
+  sessions_.Read(TimeOfCalls(), asker, [this, asked = question.payload](const Asker& to) mutable {
     AskMachine(to, std::move(asked), std::nullopt);
   });
 }
@@ -466,11 +484,19 @@ void Server::AskMachine(const Asker& asker, std::string question,
   apply_.Ask(asker, bytes, std::move(work));
 }
 
+bool Server::SendResponse(const Asker& asker) {
+  constexpr std::size_t kKeptBytesMax = 8192;
+  const bool fits = ports_.Send(asker, response_);
+  response_.clear();
+  if (response_.capacity() > kKeptBytesMax) response_.shrink_to_fit();
+  return fits;
+}
+
 void Server::TellIfRoom(const Asker& asker, SessionAnswer answer) {
   if (std::holds_alternative<QuestionAnswered>(answer) && !ports_.HasRoom(asker.connection))
     answer = RetryReason::kOverloaded;
-  if (!ports_.Send(asker, Encode(SessionResponse{asker.request, std::move(answer)})))
-    OnAnswer(asker, Refused{TooLarge("the answer")});
+  EncodeTo(std::pair<RequestId, const SessionAnswer&>(asker.request, answer), &response_);
+  if (!SendResponse(asker)) OnAnswer(asker, Refused{TooLarge("the answer")});
 }
 
 void Server::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {

@@ -84,6 +84,10 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
 
   // ---- what clients ask
   Status OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) override;
+  bool TakeCall(const Asker& asker, const CallKey& key, std::string_view command,
+                bool is_admin) override;
+  [[nodiscard]] bool IsAdmitted(ConnectionId connection, SessionId session, bool is_admin) const;
+  Instant TimeOfCalls();
   void OnClient(ConnectionId connection) override { ports_.Send({connection}, MembersNews()); }
   [[nodiscard]] std::string EncodedMembers() const;
   [[nodiscard]] std::string MembersNews() const;
@@ -104,6 +108,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   void On(const Asker& asker, const OutlineInquiry& inquiry);
   void On(const Asker& asker, const detail::VerdictInquiry& inquiry);
   void AskMachine(const Asker& asker, std::string question, std::optional<LocalAnswer> local);
+  bool SendResponse(const Asker& asker);
   void TellIfRoom(const Asker& asker, SessionAnswer answer);
   void Tell(const Asker& asker, const ChangeAnswer& answer);
   void Tell(const Asker& asker, std::string payload);
@@ -125,6 +130,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   paxos::detail::Subscriptions subscriptions_;
   detail::LeadReporter lead_;
   decltype(ServiceOptions::on_members) on_members_;
+  std::string response_;  // kept from one to the next, to save allocations
   bool has_told_members_ = false;
   std::optional<Instant> called_at_;         // of the first call or question of this turn
   std::unique_ptr<FirstStart> first_start_;  // until that has its verdict

@@ -76,10 +76,13 @@ void PendingCalls::Complete(CallId id, CallEnd end) {
 }
 
 // Its user hears of what nobody waits for as well: it may have to be undone.
-void PendingCalls::CompleteAnswered(CallId id, const CallAnswered& answered) {
-  ClientCall& call = *Find(id);
-  ended_.push_back({id, answered, call.audience,
-                    std::move(std::get<SessionCall>(call.body).payload), call.when_late});
+void PendingCalls::CompleteAnswered(CallId id, ClientCall& call, std::string_view reply) {
+  EndedCall& ended = ended_.emplace_back();  // filled in place, since moving a variant is slow
+  ended.call = id;
+  ended.end.emplace<CallAnswered>().payload.append(reply);
+  ended.audience = call.audience;
+  ended.asked = std::move(std::get<SessionCall>(call.body).payload);
+  ended.when_late = call.when_late;
   Remove(id);
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "paxos/session/ascending_map.h"
@@ -33,7 +34,7 @@ class PendingCalls : public BasicCallTable<ClientCall, AscendingMap<CallId, Clie
   // ---- ends. Tell keeps the call, and so does CompleteUnsure.
   void Tell(CallId id, CallEnd end);
   void Complete(CallId id, CallEnd end);
-  void CompleteAnswered(CallId id, const CallAnswered& answered);
+  void CompleteAnswered(CallId id, ClientCall& call, std::string_view reply);
   void CompleteWithdrawn(CallId id);
   void CompleteUnsure(CallId id);
   void CompleteCutOff(CallId id);
