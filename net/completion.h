@@ -42,16 +42,18 @@ class Completion : public std::enable_shared_from_this<Completion<Handler>> {
 
   template <class Begin>
   void Start(Begin& begin) {
-    const auto cancel = std::make_shared<Cancel>();
+    std::shared_ptr<Cancel> cancel;
     if (auto slot = boost::asio::get_associated_cancellation_slot(*handler_); slot.is_connected()) {
+      cancel = std::make_shared<Cancel>();
       // First, since the operation may end on another thread before `begin` returns. It is never
       // cleared, since the caller may be emitting on a thread of its own when the operation ends.
       slot.assign([cancel](boost::asio::cancellation_type /*type*/) {
         if (*cancel) (*cancel)();
       });
     }
-    *cancel =
+    Cancel begun =
         begin([self = this->shared_from_this()](auto delivery) { self->End(std::move(delivery)); });
+    if (cancel != nullptr) *cancel = std::move(begun);
     starter_ = std::thread::id{};
   }
 

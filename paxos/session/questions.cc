@@ -34,7 +34,7 @@ bool Questions::Add(Instant now, const Asker& asker, std::size_t bytes,
   if (bytes_ >= kQuestionBytesMax) return false;
   Line& line = lines_[asker.connection];
   if (line.bytes >= kQuestionBytesPerConnectionMax) return false;
-  Waiting& added = *line.waiting.emplace_back(std::make_shared<Waiting>());
+  Waiting& added = line.waiting.emplace_back();
   added.asker = asker;
   added.bytes = bytes + kQuestionOverheadBytes;
   added.since = now;
@@ -45,24 +45,27 @@ bool Questions::Add(Instant now, const Asker& asker, std::size_t bytes,
 }
 
 void Questions::Drop(ConnectionId connection) {
-  const auto line = lines_.extract(connection);
+  auto line = lines_.extract(connection);
   if (line.empty()) return;
   bytes_ -= line.mapped().bytes;
-  for (const auto& each : line.mapped().waiting) each->is_dropped = true;
+  if (slice_.empty() || !line.mapped().has_been_in_slice) return;
+  for (Waiting& each : line.mapped().waiting) each.is_dropped = true;
+  dropped_.push_back(std::move(line));
 }
 
 // The first question of each connection, then the second of each, and so on.
 void Questions::BeginSlice() {
-  using Place = std::list<std::shared_ptr<Waiting>>::const_iterator;
+  using Place = std::deque<Waiting>::iterator;
   std::vector<std::pair<Place, Place>> rests;
   for (auto line = lines_.upper_bound(last_served_);
        rests.size() < std::min(lines_.size(), kQuestionsPerSliceMax); ++line) {
     if (line == lines_.end()) line = lines_.begin();
+    line->second.has_been_in_slice = true;
     rests.emplace_back(line->second.waiting.begin(), line->second.waiting.end());
   }
   running_ = 0;
   while (!rests.empty() && slice_.size() < kQuestionsPerSliceMax) {
-    for (auto& [next, end] : rests) slice_.push_back(*next++);
+    for (auto& [next, end] : rests) slice_.push_back(&*next++);
     std::erase_if(rests, [](const auto& rest) { return rest.first == rest.second; });
   }
 }
@@ -87,23 +90,24 @@ std::optional<Asker> Questions::GiveUpRunning() {
 }
 
 void Questions::EndSlice(const std::function<void(const Asker&, SessionAnswer)>& tell) {
-  for (const auto& question : slice_) {
+  for (Waiting* const question : slice_) {
     if (!question->answer || question->is_dropped) continue;
     last_served_ = question->asker.connection;
     Line& line = lines_.at(last_served_);
-    line.waiting.pop_front();
     line.bytes -= question->bytes;
     bytes_ -= question->bytes;
-    if (line.waiting.empty()) lines_.erase(last_served_);
     if (!question->is_given_up) tell(question->asker, *std::move(question->answer));
+    line.waiting.pop_front();
+    if (line.waiting.empty()) lines_.erase(last_served_);
   }
   slice_.clear();
+  dropped_.clear();
 }
 
 std::vector<ConnectionId> Questions::WaitingSince(Instant time) const {
   std::vector<ConnectionId> connections;
   for (const auto& [connection, line] : lines_)
-    if (line.waiting.front()->since <= time) connections.push_back(connection);
+    if (line.waiting.front().since <= time) connections.push_back(connection);
   return connections;
 }
 

@@ -4,10 +4,9 @@
 
 #include <atomic>
 #include <cstddef>
+#include <deque>
 #include <functional>
-#include <list>
 #include <map>
-#include <memory>
 #include <optional>
 #include <vector>
 
@@ -53,8 +52,9 @@ class Questions {
 
  private:
   struct Line {
-    std::list<std::shared_ptr<Waiting>> waiting{};
+    std::deque<Waiting> waiting{};  // whose elements stay in their places while it grows
     std::size_t bytes = 0;
+    bool has_been_in_slice = false;
   };
 
   std::map<ConnectionId, Line> lines_;  // none is empty
@@ -62,7 +62,8 @@ class Questions {
   std::map<ConnectionId, std::size_t> expected_;  // bytes
   std::size_t expected_bytes_ = 0;
   ConnectionId last_served_;
-  std::vector<std::shared_ptr<Waiting>> slice_;
+  std::vector<Waiting*> slice_;
+  std::vector<decltype(lines_)::node_type> dropped_;  // the slice points into them
   std::atomic<std::size_t> running_ = 0;
 };
 
