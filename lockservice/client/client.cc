@@ -160,8 +160,8 @@ CallId Client::Call(Instant now, Operation operation, std::optional<Duration> ti
   if (const auto* release = std::get_if<lockservice::Release>(&operation))
     return Release(now, {release->name, release->owner, release->token, timeout});
   const paxos::Status valid = ValidateNewOperation(operation);
-  if (valid.ok()) return CallValid(now, operation, timeout);
-  const CallId id = calls_.Fail(CallFailure::kRefused, valid.message());
+  const CallId id = valid.ok() ? CallValid(now, operation, timeout)
+                               : calls_.Fail(CallFailure::kRefused, valid.message());
   Advance(now);
   return id;
 }
@@ -175,7 +175,7 @@ CallId Client::CallValid(Instant now, const Operation& operation, std::optional<
   const auto when_late = takes ? WhenLate::kWithdraw : WhenLate::kGoOn;
   const CallId id = Submit(now, operation, when_late, timeout);
   valid_calls_.emplace_back(id, detail::BurdenOf(operation));
-  Advance(now);
+  batched_at_ = now;
   return id;
 }
 
@@ -272,9 +272,10 @@ void Client::OnResume(Instant now) {
   Advance(now);
 }
 
-Instant Client::next_wakeup() const { return calls_.next_wakeup(); }
+Instant Client::next_wakeup() const { return batched_at_ ? *batched_at_ : calls_.next_wakeup(); }
 
 void Client::SendNear(Instant now, detail::NearServer::Port& port) {
+  if (batched_at_) Advance(now);
   auto valid = valid_calls_.begin();
   for (paxos::SessionRequest& request : calls_.TakeRequests()) {
     const CallId id(request.id.value());
@@ -291,6 +292,7 @@ void Client::SendNear(Instant now, detail::NearServer::Port& port) {
 }
 
 ClientOutput Client::TakeOutput() {
+  if (batched_at_) Advance(*batched_at_);
   ClientOutput output;
   valid_calls_.clear();
   output.done = paxos::detail::TakeLeavingRoom(done_);
@@ -312,6 +314,7 @@ ClientOutput Client::TakeOutput() {
 
 // What an answer leads to is sent with the rest.
 void Client::Advance(Instant now, const ResponseBody* answer) {
+  batched_at_.reset();
   Hear(answer);
   calls_.Advance(now);
   Hear(nullptr);

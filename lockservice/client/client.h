@@ -168,7 +168,9 @@ class Client {
   void OnResume(paxos::Instant now);
 
   [[nodiscard]] ClientOutput TakeOutput();
-  [[nodiscard]] bool has_output() const { return !done_.empty() || calls_.has_output(); }
+  [[nodiscard]] bool has_output() const {
+    return !done_.empty() || batched_at_ || calls_.has_output();
+  }
   // When OnTime wants to be called; earlier calls do no harm.
   [[nodiscard]] paxos::Instant next_wakeup() const;
 
@@ -193,15 +195,20 @@ class Client {
 
   // ---- for lockd's doors
   // Makes a Call of an operation that passes ValidateNewOperation, and is no Acquire or Release.
+  // The calls of a turn are sent together, with the next input or output.
   CallId CallValid(paxos::Instant now, const Operation& operation,
                    std::optional<paxos::Duration> timeout);
   // Before TakeOutput: gives the requests to the connected server, which is in this process.
   void SendNear(paxos::Instant now, detail::NearServer::Port& port);
-  [[nodiscard]] bool has_requests() const { return calls_.has_requests(); }
+  [[nodiscard]] bool has_requests() const { return batched_at_ || calls_.has_requests(); }
   // Only notes a CommandResult. One OnTime must follow the results of a turn, and completes them.
   void NoteResult(paxos::Instant now, LinkId link, RequestId id,
                   const paxos::SessionAnswer& result) {
     calls_.OnAnswer(now, link, id, result);
+  }
+  // Notes a CallAnswered in that way.
+  void NoteReply(paxos::Instant now, LinkId link, RequestId id, std::string_view reply) {
+    calls_.OnReply(now, link, id, reply);
   }
 
  private:
@@ -224,8 +231,9 @@ class Client {
   // The calls of CallValid since the last output, ascending. A call that leaves later, or again, is
   // decoded and checked as any other.
   std::vector<std::pair<CallId, detail::Burden>> valid_calls_;
-  std::set<CallId> bounded_reads_;        // the pending local reads that have a greatest age
-  std::string why_session_is_forbidden_;  // empty: it is not
+  std::optional<paxos::Instant> batched_at_;  // of the last CallValid, unless it is sent
+  std::set<CallId> bounded_reads_;            // the pending local reads that have a greatest age
+  std::string why_session_is_forbidden_;      // empty: it is not
   paxos::InstanceId answered_by_{};
   std::uint64_t cluster_changes_ = 0;
 };

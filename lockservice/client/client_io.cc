@@ -218,8 +218,8 @@ void ClientLoop::OnResponse(Instant now, const Response& response) {
   client_.OnResponse(now, link_.link, response);
 }
 
-void ClientLoop::OnResult(Instant now, RequestId id, const paxos::SessionAnswer& result) {
-  client_.NoteResult(now, link_.link, id, result);
+void ClientLoop::OnReply(Instant now, RequestId id, std::string_view reply) {
+  client_.NoteReply(now, link_.link, id, reply);
   has_noted_results_ = true;
 }
 

@@ -72,7 +72,7 @@ class ClientLoop final : private paxos::net::TurnHandler,
   paxos::Status OnFrame(const paxos::Frame& frame) override;
   void OnClosed(const paxos::Status& why) override { GiveUpLink(why); }
   void OnResponse(paxos::Instant now, const Response& response) override;
-  void OnResult(paxos::Instant now, RequestId id, const paxos::SessionAnswer& result) override;
+  void OnReply(paxos::Instant now, RequestId id, std::string_view reply) override;
   void OnSentAway() override;
   void GiveUpLink(const paxos::Status& why);
   void OnNotPermitted(const paxos::Status& why);

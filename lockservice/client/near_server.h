@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "lockservice/protocol.h"
 
@@ -16,8 +17,8 @@ class NearServer {
    public:
     virtual ~Events() = default;
     virtual void OnResponse(paxos::Instant now, const Response& response) = 0;
-    // In place of OnResponse, for a CommandResult.
-    virtual void OnResult(paxos::Instant now, RequestId id, const paxos::SessionAnswer& result) = 0;
+    // In place of OnResponse, for the reply to a call.
+    virtual void OnReply(paxos::Instant now, RequestId id, std::string_view reply) = 0;
     // As if the server had closed the connection. It may destroy the port.
     virtual void OnSentAway() = 0;
   };

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "lockservice/access/native_caller.h"
+#include "paxos/session/call_view.h"
 
 namespace lockservice::detail {
 
@@ -50,11 +51,11 @@ class NearPorts::OpenPort final : public Port {
 
  private:
   void Tell(paxos::Instant now, RequestId id, const paxos::EncodedResult& encoded) {
-    paxos::SessionAnswer answer = CommandResult{.index = encoded.index};
     paxos::BinaryReader reader(encoded.result);
-    reader.Read(std::get<CommandResult>(answer).result);
-    PAXOS_CHECK("X1", reader.ok(), encoded.index);
-    events_.OnResult(now, id, answer);
+    if (const auto reply = paxos::detail::ReadReply(reader))
+      return events_.OnReply(now, id, *reply);
+    Tell(now, id,
+         CommandResult{*paxos::Decode<paxos::SessionResult>(encoded.result), encoded.index});
   }
   template <class Answer>
   void Tell(paxos::Instant now, RequestId id, const Answer& answer) {

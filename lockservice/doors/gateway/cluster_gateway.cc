@@ -10,7 +10,6 @@
 #include "lockservice/objects/force.h"
 #include "lockservice/objects/leases/script_commit.h"
 #include "paxos/codec/crc32c.h"
-#include "paxos/session/in_order.h"
 
 namespace lockservice::doors {
 namespace {
@@ -230,7 +229,7 @@ void ClusterGateway::Forget(std::uint64_t id) {
   if (at_stop_.erase(id) > 0 || awaiting_.Remove(id) || short_work_.Remove(id) ||
       long_work_.Remove(id))
     return;
-  const auto found = paxos::detail::FindFromEnds(asked_, id);
+  const auto found = asked_.find(id);
   if (found == asked_.end()) return;
   Asked& asked = found->second;
   if (!asked.on_read && !asked.on_reply) return;
@@ -403,7 +402,7 @@ paxos::Instant ClusterGateway::OnTurn(paxos::Instant now) {
 void ClusterGateway::OnResult(std::uint64_t id, const CallResult& result) {
   if (id == spreading_) spreading_ = 0;
   FollowRules();
-  const auto found = paxos::detail::FindFromEnds(asked_, id);
+  const auto found = asked_.find(id);
   if (found == asked_.end()) return;
   Asked& asked = found->second;
   if (asked.keeping) return OnDeadline(id, asked, result);
@@ -432,7 +431,7 @@ void ClusterGateway::OnResult(std::uint64_t id, const CallResult& result) {
 }
 
 void ClusterGateway::FinishRead(std::uint64_t id, ReadResult read) {
-  const auto removed = asked_.extract(id);
+  const auto removed = asked_.extract(asked_.find(id));
   Asked& done = removed.mapped();
   done.bytes = {};
   if (done.restricted) access_.Conceal(*done.restricted, read.reply);
@@ -506,7 +505,7 @@ Denied ClusterGateway::BusyAt(const std::string& name) const {
 
 // A read comes here only with an error.
 void ClusterGateway::Finish(std::uint64_t id, paxos::Result<OperationReply>&& reply) {
-  const auto removed = asked_.extract(paxos::detail::FindFromEnds(asked_, id));
+  const auto removed = asked_.extract(asked_.find(id));
   Asked& asked = removed.mapped();
   asked.bytes = {};  // the callback may ask again
   asked.wait = {};
@@ -538,7 +537,7 @@ void ClusterGateway::Finish(std::uint64_t id, paxos::Result<OperationReply>&& re
 // The client is told at once, while its lock may still be renewed at another server. For the lane
 // it is as if the client had gone.
 void ClusterGateway::GiveUp(std::uint64_t id, const paxos::Status& why) {
-  const auto found = paxos::detail::FindFromEnds(asked_, id);
+  const auto found = asked_.find(id);
   if (found == asked_.end()) return;
   const Asked& asked = found->second;
   const OnReply on_reply = asked.on_reply;

@@ -22,6 +22,7 @@
 #include "lockservice/doors/kit/work_queue.h"
 #include "lockservice/doors/overview.h"
 #include "lockservice/server/server.h"
+#include "paxos/session/ascending_map.h"
 
 namespace lockservice::doors {
 
@@ -147,7 +148,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   Access& access_;
   const GatewayLimits limits_;
   Lanes lanes_;
-  std::map<std::uint64_t, Asked> asked_;
+  paxos::detail::AscendingMap<std::uint64_t, Asked> asked_;
   std::vector<std::pair<std::uint64_t, paxos::Result<OperationReply>>> refusals_;  // of this turn
   PermittedWaits permitted_waits_{access_};
   AppliedWaits awaiting_;

@@ -62,8 +62,8 @@ class NearPortsTest : public ServerFixture, private detail::NearServer::Events {
   void OnResponse(paxos::Instant at, const Response& response) override {
     client.OnResponse(at, link, response);
   }
-  void OnResult(paxos::Instant at, RequestId id, const paxos::SessionAnswer& answer) override {
-    client.NoteResult(at, link, id, answer);
+  void OnReply(paxos::Instant at, RequestId id, std::string_view reply) override {
+    client.NoteReply(at, link, id, reply);
   }
   void OnSentAway() override {}
 };
