@@ -76,7 +76,7 @@ class LoneServer {
         question->payload = Encode(*ties);
       }
     }
-    connection.Send(std::move(requests));
+    for (const SessionRequest& request : requests) connection.Send(request.id, request.body);
     Open(connection);  // it follows their commands through the log
   }
 
@@ -84,7 +84,7 @@ class LoneServer {
   SessionId Open(detail::NearConnection& connection) {
     for (;;) {
       awaited_ = RequestId(random_.Next());
-      connection.Send({{awaited_, OpenSession{{0, awaited_.value()}, kTtl}}});
+      connection.Send(awaited_, OpenSession{{0, awaited_.value()}, kTtl});
       runtime_.Run();
       if (const auto* result = std::get_if<CommandResult>(&answer_))
         return std::get<SessionOpened>(result->result).session;

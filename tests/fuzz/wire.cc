@@ -2,6 +2,7 @@
 #include "lockservice/backup.h"
 #include "lockservice/protocol.h"
 #include "lockservice/server/checks.h"
+#include "net/frame_batch.h"
 #include "net/frame_input.h"
 #include "net/peers/hello.h"
 #include "net/shared_port.h"
@@ -96,6 +97,31 @@ Seeds GoldenMessages() {
   return messages;
 }
 
+// The input is a batch's payload. It is served whole or not at all, and has one encoding.
+void RunBatch(std::string_view payload) {
+  FrameList list;
+  payload = payload.substr(0, paxos::detail::kBatchBytesMax / 2);
+  const bool is_good =
+      paxos::net::detail::ReadBatchFrame({paxos::FrameType::kBatch, 0, payload}, {}, list).ok();
+  PAXOS_CHECK("FUZZ", is_good != list.payloads.empty());
+  if (!is_good) return;
+  std::string items;
+  std::string frame;
+  for (const std::string& each : list.payloads)
+    paxos::detail::AppendToBatch([&](std::string* out) { out->append(each); }, &items);
+  paxos::net::detail::AppendBatchFrames(static_cast<paxos::FrameType>(payload[0]), 0, items,
+                                        &frame);
+  PAXOS_CHECK("FUZZ", frame.substr(paxos::kFrameHeaderBytes) == payload);
+}
+
+Seeds GoldenBatches() {
+  Seeds batches;
+  for (const std::string& message : GoldenMessages())
+    if (message[0] == static_cast<char>(paxos::FrameType::kBatch))
+      batches.push_back(message.substr(1));
+  return batches;
+}
+
 // Where a connection goes does not depend on what follows its greeting.
 void RunGreeting(std::string_view bytes) {
   const auto half = paxos::net::detail::PeekAtGreeting(bytes.substr(0, bytes.size() / 2));
@@ -124,6 +150,7 @@ Seeds Greetings() {
 std::vector<Target> WireTargets() {
   return {{"frames", RunFrames, GoldenFrames},
           {"messages", RunMessage, GoldenMessages},
+          {"batches", RunBatch, GoldenBatches},
           {"greetings", RunGreeting, Greetings}};
 }
 

@@ -6,9 +6,11 @@
 #include <set>
 #include <string>
 
+#include "net/frame_batch.h"
 #include "net/hello.h"
 #include "paxos/core/message.h"
 #include "paxos/session/backups.h"
+#include "paxos/session/protocol.h"
 #include "paxos/session/tie.h"
 #include "test_paths.h"
 
@@ -162,6 +164,16 @@ TEST(GoldenTest, CoversEveryMessage) {
   };
   check(static_cast<const Message*>(nullptr));
   EXPECT_EQ(missing, std::set<std::string>{});
+}
+
+TEST(GoldenTest, ABatchOfRequests) {
+  const std::vector<SessionRequest> requests{{RequestId{8}, SessionCall{SessionId{5}, 3, 2, "add"}},
+                                             {RequestId{9}, KeepAlive{SessionId{5}}}};
+  std::string items;
+  std::string frame;
+  for (const SessionRequest& each : requests) paxos::detail::AppendToBatch(each, &items);
+  net::detail::AppendBatchFrames(FrameType::kClientRequest, 0, items, &frame);
+  golden::ExpectBytesPinned("net", "Batch", ToText(requests), frame);
 }
 
 }  // namespace

@@ -545,6 +545,29 @@ TEST_F(ReplicaTest, FollowersReadsAreAnsweredInOrderOfTheirSlotsAndOnce) {
             (std::vector<Done>{ReadReady{ReadId{1}, S(2)}}));
 }
 
+TEST_F(ReplicaTest, R1_AFollowersReadsShareOnlyAQuestionThatHasNotLeft) {
+  HearLeader();
+  replica_.Read(now_, ReadId{1});
+  const auto shared = SentTo<AskReadIndex>(n1, Read(2));
+  ASSERT_EQ(shared.size(), 1U);
+  EXPECT_EQ(SentTo<AskReadIndex>(n1, Read(3)).size(), 1U);
+  EXPECT_EQ(Receive(n1, ReadIndex{shared[0].read, Slot{}}).done,
+            (std::vector<Done>{ReadReady{ReadId{1}, {}}, ReadReady{ReadId{2}, {}}}));
+}
+
+TEST_F(ReplicaTest, EachReadThatSharesAQuestionCountsAndIsRefusedWithIt) {
+  HearLeader();
+  for (std::uint64_t id = 2; id <= options_.reads_max + 1; ++id) replica_.Read(now_, ReadId{id});
+  const Output full = Read(1);
+  EXPECT_EQ(full.done, (std::vector<Done>{ReadRefused{ReadId{1}, Refusal::kOverloaded, n1}}));
+  EXPECT_EQ(
+      Receive(n1, ReadIndex{SentTo<AskReadIndex>(n1, full).at(0).read, std::nullopt}).done.size(),
+      options_.reads_max);
+  replica_.Read(now_, ReadId{1});
+  EXPECT_TRUE(Read(2).done.empty());
+  EXPECT_EQ(Tick(options_.election_timeout_max).done.size(), 2U);
+}
+
 TEST_F(ReplicaTest, AFollowersReadIsGivenUpThoughItHasItsSlot) {
   HearLeader();
   const ReadTag tag = SentTo<AskReadIndex>(n1, Read(1)).at(0).read;
