@@ -6,7 +6,6 @@
 #include "net/service/host/hosted_group.h"
 #include "net/service/server/watched_machine.h"
 #include "net/slices.h"
-#include "net/tls/owned_nonce.h"
 #include "paxos/health.h"
 #include "storage/files/file_system.h"
 
@@ -88,13 +87,6 @@ void WarnIfLeftBehind(const ServiceOptions& options, const MemberInfo& self,
                   logged->client_address +
                   ". To listen there, give them as ServiceOptions::peer_listen and client_listen");
 }
-
-template <class... Cases>
-struct Each : Cases... {
-  using Cases::operator()...;
-};
-template <class... Cases>
-Each(Cases...) -> Each<Cases...>;
 
 std::string TooLarge(const char* what) {
   return std::string(what) + " is larger than " + std::to_string(kReplyBytesMax >> 20) +
@@ -221,7 +213,7 @@ Server::Server(net::Runtime& runtime, const ServiceOptions& options, const Shell
       subscriptions_(
           sessions_, apply_, sessions.requests,
           [this](const Asker& to, SessionAnswer answer) {
-            gate_.TellOfNewInstance();
+            requests_.TellOfNewInstance();
             if (!ports_.Send(to, Encode(SessionResponse{to.request, std::move(answer)})))
               OnAnswer(to, Refused{TooLarge("an event")});
           },
@@ -229,8 +221,6 @@ Server::Server(net::Runtime& runtime, const ServiceOptions& options, const Shell
       lead_(sessions_, options),
       on_members_(options.on_members) {
   sessions_.node().SliceBy(net::Slices{});  // for the reads that the loop answers itself
-  gate_.LookUpBy(apply_);
-  gate_.OwnNoncesBy(net::detail::OwnedNonce);
   if (!machine.HasEqualSnapshots()) backups_.RefuseComparisons();
 }
 
@@ -265,14 +255,14 @@ void Server::HandOver(NodeId to) {
 }
 
 Instant Server::EndTurn(Instant now) {
-  called_at_.reset();
+  requests_.EndTurn();
   if (sessions_.next_wakeup() <= now) sessions_.OnTime(now);
   lead_.ReportIfLost();  // before a slice that runs in the turn
   apply_.Drain(now);
   lead_.ReportIfLost();
   const auto access = apply_.TryAccess();
   const Instant tending = access ? TendMachine(now, access->machine) : kNever;
-  gate_.TellOfNewInstance();
+  requests_.TellOfNewInstance();
   subscriptions_.EndTurn(now);
   ports_.SendBackups(now);
   apply_.EndTurn();
@@ -326,96 +316,25 @@ void Server::FollowOwnAddress() {
 // ---- what clients ask ----------------------------------------------------------------------
 
 Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) {
-  const auto inquire = [&](const Question& question) {
-    if (asker.request == paxos::detail::kTieRequest) {
-      admitted_.Erase(asker.connection);
-      return gate_.OnTies(asker.connection, question.payload);
-    }
-    if (!apply_.Admit(asker.connection, question.payload.size()))
-      return OnAnswer(asker, RetryReason::kOverloaded);
-    const Result<AnyInquiry> inquiry = Decode<AnyInquiry>(question.payload);
-    if (!inquiry) return OnAnswer(asker, Refused{kUnknownQuestion});
-    const bool needs_admin = std::holds_alternative<MemberChange>(*inquiry) ||
-                             std::holds_alternative<HandOverInquiry>(*inquiry);
-    if (needs_admin && !is_admin)
-      return OnAnswer(asker, Refused{"this takes the certificate of a server, or of user admin"});
-    std::visit([&](const auto& asked) { On(asker, asked); }, *inquiry);
-  };
-  const auto open = [&](OpenSession opening) {
-    if (!ports_.UserOf(asker.connection).empty())
-      opening.nonce = net::detail::OwnedNonce(OwnerOf(asker.connection), opening.nonce);
-    sessions_.Submit(net::Now(), asker, opening);
-  };
-  const auto use = [&](const auto& request) {
-    if (IsAdmitted(asker.connection, request.session, is_admin)) return Act(asker, body);
-    if (is_admin) return ActIfAdmitted(asker, body, {request.session});
-    ActIfAdmitted(asker, body, {request.session, OwnerOf(asker.connection)});
-  };
-  std::visit(Each{inquire, open, use}, body);
+  if (const auto* question = std::get_if<Question>(&body))
+    OnInquiry(asker, *question, is_admin);
+  else
+    requests_.OnRequest(asker, body, is_admin);
   return Status::Ok();
 }
 
-bool Server::TakeCall(const Asker& asker, const CallKey& key, std::string_view command,
-                      bool is_admin) {
-  if (!IsAdmitted(asker.connection, key.session, is_admin) || apply_.NeedsUsers().value_or(true))
-    return false;
-  sessions_.SubmitEncoded(TimeOfCalls(), asker, key, command);
-  return true;
-}
-
-// The gate need not be asked again.
-bool Server::IsAdmitted(ConnectionId connection, SessionId session, bool is_admin) const {
-  if (is_admin) return !gate_.HasUncheckedTies(connection);
-  const SessionId* const admitted = admitted_.Find(connection);
-  return admitted != nullptr && *admitted == session;
-}
-
-paxos::detail::SessionOwner Server::OwnerOf(ConnectionId connection) const {
-  return net::detail::OwnerFor(ports_.UserOf(connection));
-}
-
-// Another user's session is called expired too. Clients of all releases then open their own, where
-// a refusal would leave them without a session for ever.
-void Server::ActIfAdmitted(const Asker& asker, const SessionRequestBody& body,
-                           const paxos::detail::SessionGate::Use& use) {
-  using Finding = paxos::detail::SessionGate::Finding;
-  if (gate_.Admits(asker.connection, use)) {
-    if (use.owner) admitted_[asker.connection] = use.session;
-    return Act(asker, body);
-  }
-  const auto* call = std::get_if<SessionCall>(&body);
-  if (sessions_.IsLeading() &&
-      !apply_.Admit(asker.connection, call != nullptr ? call->payload.size() : 0))
+void Server::OnInquiry(const Asker& asker, const Question& question, bool is_admin) {
+  if (asker.request == paxos::detail::kTieRequest)
+    return requests_.OnTies(asker.connection, question.payload);
+  if (!apply_.Admit(asker.connection, question.payload.size()))
     return OnAnswer(asker, RetryReason::kOverloaded);
-  gate_.Examine(net::Now(), asker, use, [this, body](const Asker& to, Finding finding) {
-    if (finding != Finding::kOwn)
-      return OnAnswer(to, EncodedResult{EncodeResult(SessionError::kExpired), sessions_.applied()});
-    Act(to, body);
-    called_at_.reset();  // the turn may be ending
-  });
-}
-
-void Server::Act(const Asker& asker, const SessionRequestBody& body) {
-  if (const auto* call = std::get_if<SessionCall>(&body)) return Submit(asker, *call);
-  if (const auto* alive = std::get_if<KeepAlive>(&body))
-    return sessions_.OnKeepAlive(net::Now(), asker, alive->session);
-  if (const auto* cancel = std::get_if<CancelCall>(&body))
-    return sessions_.Submit(net::Now(), asker, *cancel);
-  sessions_.Submit(net::Now(), asker, std::get<CloseSession>(body));
-}
-
-// The calls of a turn share one reading of the clocks. Entries get their time when the turn ends.
-Instant Server::TimeOfCalls() {
-  if (!called_at_) called_at_ = net::Now();
-  return *called_at_;
-}
-
-void Server::Submit(const Asker& asker, const SessionCall& call) {
-  const std::optional<bool> needs_user = apply_.NeedsUsers();
-  if (!needs_user) return OnAnswer(asker, RetryReason::kOverloaded);
-  const std::string_view user = *needs_user ? ports_.UserOf(asker.connection) : "";
-  if (user.empty()) return sessions_.Submit(TimeOfCalls(), asker, call);
-  sessions_.SubmitAs(TimeOfCalls(), asker, std::string(user), call);
+  const Result<AnyInquiry> inquiry = Decode<AnyInquiry>(question.payload);
+  if (!inquiry) return OnAnswer(asker, Refused{kUnknownQuestion});
+  const bool needs_admin = std::holds_alternative<MemberChange>(*inquiry) ||
+                           std::holds_alternative<HandOverInquiry>(*inquiry);
+  if (needs_admin && !is_admin)
+    return OnAnswer(asker, Refused{"this takes the certificate of a server, or of user admin"});
+  std::visit([&](const auto& asked) { On(asker, asked); }, *inquiry);
 }
 
 void Server::On(const Asker& asker, const ReadEmitted& read) {
@@ -425,8 +344,7 @@ void Server::On(const Asker& asker, const ReadEmitted& read) {
 void Server::OnClientGone(ConnectionId connection) {
   sessions_.OnDisconnect(connection);
   backups_.OnDisconnect(connection);
-  gate_.OnDisconnect(connection);
-  admitted_.Erase(connection);
+  requests_.OnDisconnect(connection);
   subscriptions_.OnDisconnect(connection);
   apply_.OnDisconnect(connection);
 }
@@ -454,9 +372,10 @@ void Server::OnAnswer(const Asker& asker, ServerAnswer answer) {
 }
 
 void Server::On(const Asker& asker, const Question& question) {
-  sessions_.Read(TimeOfCalls(), asker, [this, asked = question.payload](const Asker& to) mutable {
-    AskMachine(to, std::move(asked), std::nullopt);
-  });
+  sessions_.Read(requests_.TimeOfCalls(), asker,
+                 [this, asked = question.payload](const Asker& to) mutable {
+                   AskMachine(to, std::move(asked), std::nullopt);
+                 });
 }
 
 void Server::On(const Asker& asker, const LocalInquiry& inquiry) {

@@ -13,11 +13,11 @@
 #include "net/service/server/first_start.h"
 #include "net/service/server/history.h"
 #include "net/service/server/lead_reporter.h"
+#include "net/service/server/session_requests.h"
 #include "net/service/server/setup.h"
 #include "net/service/shell.h"
 #include "net/tls/tls.h"
 #include "paxos/session/apply_scheduler.h"
-#include "paxos/session/gate.h"
 #include "paxos/session/service_machine.h"
 #include "paxos/session/subscriptions.h"
 
@@ -85,19 +85,15 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   // ---- what clients ask
   Status OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) override;
   bool TakeCall(const Asker& asker, const CallKey& key, std::string_view command,
-                bool is_admin) override;
-  [[nodiscard]] bool IsAdmitted(ConnectionId connection, SessionId session, bool is_admin) const;
-  Instant TimeOfCalls();
+                bool is_admin) override {
+    return requests_.TakeCall(asker, key, command, is_admin);
+  }
+  void OnInquiry(const Asker& asker, const Question& question, bool is_admin);
   void OnClient(ConnectionId connection) override { ports_.Send({connection}, MembersNews()); }
   [[nodiscard]] std::string EncodedMembers() const;
   [[nodiscard]] std::string MembersNews() const;
   void OnClientGone(ConnectionId connection) override;
   void OnAnswer(const Asker& asker, ServerAnswer answer) override;
-  [[nodiscard]] paxos::detail::SessionOwner OwnerOf(ConnectionId connection) const;
-  void ActIfAdmitted(const Asker& asker, const SessionRequestBody& body,
-                     const paxos::detail::SessionGate::Use& use);
-  void Act(const Asker& asker, const SessionRequestBody& body);
-  void Submit(const Asker& asker, const SessionCall& call);
   void On(const Asker& asker, const ReadEmitted& read);
   void On(const Asker& asker, const Question& question);
   void On(const Asker& asker, const LocalInquiry& inquiry);
@@ -122,17 +118,14 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   SessionServer sessions_;
   paxos::detail::ApplyScheduler apply_;
   Loop loop_;
-  paxos::detail::SessionGate gate_{sessions_, *this};
-  // By the connection of an ordinary user: the last session to which the gate has admitted it.
-  HashIndex<ConnectionId, SessionId> admitted_;
   paxos::detail::Backups backups_{sessions_};
   ClientPorts ports_;
+  detail::SessionRequests requests_{sessions_, apply_, ports_, *this};
   paxos::detail::Subscriptions subscriptions_;
   detail::LeadReporter lead_;
   decltype(ServiceOptions::on_members) on_members_;
   std::string response_;  // kept from one to the next, to save allocations
   bool has_told_members_ = false;
-  std::optional<Instant> called_at_;         // of the first call or question of this turn
   std::unique_ptr<FirstStart> first_start_;  // until that has its verdict
   std::uint64_t members_version_ = 0;        // that the clients were told
   detail::History* history_ = nullptr;
