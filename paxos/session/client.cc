@@ -16,6 +16,9 @@ namespace {
 // time, so beyond that it would never end.
 constexpr std::int64_t kEnsurableTenths = 9;
 
+// The window of seqs is bound enough for shorter calls.
+constexpr std::size_t kCountedBytesMin = 4096;
+
 Instant DeadlineAfter(Instant now, std::optional<Duration> timeout) {
   return timeout ? now + *timeout : kNever;
 }
@@ -279,7 +282,8 @@ void SessionClient::SendReady(Instant now, const Send& send) {
 
 std::optional<CallId> SessionClient::NextToSend() const {
   if (const std::optional<CallId> ready = calls_.FirstReady()) return ready;
-  const bool has_room = calls_.next_seq() < calls_.answered_below() + options_.window;
+  const bool has_room = calls_.next_seq() < calls_.answered_below() + options_.window &&
+                        calls_.sent_bytes() < service_.sent_bytes_max;
   return validity_.IsOpen() && has_room ? calls_.FirstHeld() : std::nullopt;
 }
 
@@ -294,6 +298,9 @@ void SessionClient::SendOne(Instant now, CallId id, const Send& send) {
   else
     output_.send.push_back(SessionRequest{RequestId(id.value()), call.body});
   calls_.SetStage(id, CallStage::kSent, now + PatienceFor(call));
+  if (const std::size_t bytes = PayloadBytes(call.body);
+      bytes >= kCountedBytesMin && call.MayWait())
+    calls_.CountAsSent(id, bytes);
 }
 
 // A session that this client keeps alive has no more than a third of its TTL for a keep-alive. One

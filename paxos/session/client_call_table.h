@@ -45,6 +45,9 @@ class BasicCallTable {
   void SendAllAgain();
   // It is left because a server took too long.
   void NoteTimeouts();
+  // A call in the stage kSent counts with `bytes` until it leaves that stage.
+  void CountAsSent(CallId id, std::size_t bytes) { sent_bytes_ += counted_[id] = bytes; }
+  [[nodiscard]] std::size_t sent_bytes() const { return sent_bytes_; }
 
   // ---- sequence numbers
   // A new session: seqs from `first_seq` on. No call of an earlier session may be left.
@@ -77,6 +80,9 @@ class BasicCallTable {
   Call& At(CallId id);
   void Index(CallId id, const Call& call);
   void Unindex(CallId id, const Call& call);
+  void Uncount(CallId id) {
+    if (const auto counted = counted_.extract(id)) sent_bytes_ -= counted.mapped();
+  }
   [[nodiscard]] Alarm FirstAlarm() const;
 
   CallId last_id_{};
@@ -86,6 +92,8 @@ class BasicCallTable {
   // Apart, since each kind comes in ascending order.
   SmallSet<Alarm> stage_alarms_;
   SmallSet<Alarm> deadlines_;
+  std::map<CallId, std::size_t> counted_;
+  std::size_t sent_bytes_ = 0;
   std::uint64_t next_seq_ = 1;
   SmallSet<std::uint64_t> pending_;  // without a final answer, and not known to wait
   std::set<std::uint64_t> waiting_;
@@ -124,6 +132,7 @@ void BasicCallTable<Call, Map>::Remove(CallId id) {
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
   Unindex(id, found->second);
+  if (sent_bytes_ > 0) Uncount(id);
   if (found->second.deadline != kNever) deadlines_.Erase({found->second.deadline, id});
   pending_.Erase(found->second.seq());
   if (!waiting_.empty()) waiting_.erase(found->second.seq());
@@ -134,6 +143,7 @@ template <class Call, class Map>
 void BasicCallTable<Call, Map>::SetStage(CallId id, CallStage stage, Instant act_at) {
   Call& call = At(id);
   Unindex(id, call);
+  if (sent_bytes_ > 0 && stage != CallStage::kSent) Uncount(id);
   call.stage = stage;
   call.act_at = act_at;
   Index(id, call);

@@ -17,6 +17,8 @@ using paxos::detail::ServerKind;
 constexpr Duration kClosingPatience = std::chrono::seconds{1};
 // The cluster has so long to say what became of a call that is withdrawn.
 constexpr Duration kWithdrawalPatience = std::chrono::seconds{1};
+// Half of a leader's queue, and several times what it has in flight to the other servers.
+constexpr std::size_t kSentBytesMax = std::size_t{4} << 20;
 constexpr Duration kNoticeHolds = std::chrono::seconds{1};
 constexpr const char* kMayTakeEffect = ". The call may have taken effect, or may still do so";
 
@@ -73,7 +75,9 @@ Caller::Caller(net::Runtime& runtime, const ClientOptions& options,
                const SessionClientOptions& calls)
     : runtime_(runtime),
       options_(options),
-      calls_(calls, {.payload_bytes_max = kRequestBytesMax, .executed_refusal = kCallTookEffect}) {
+      calls_(calls, {.payload_bytes_max = kRequestBytesMax,
+                     .executed_refusal = kCallTookEffect,
+                     .sent_bytes_max = kSentBytesMax}) {
   runtime_.AddTurnHandler(*this);
 }
 

@@ -68,6 +68,9 @@ struct CalledService {
   // How a refusal begins that a server sends in place of the reply to an executed call; empty if
   // the servers send none. Such a refusal ends the call, however often the call was sent.
   std::string executed_refusal{};
+  // While so many bytes of long calls await their answers, the next calls wait in the client. Keep
+  // it below the leader's pending_bytes_max, or one client makes the leader refuse calls.
+  std::size_t sent_bytes_max = SIZE_MAX;
 };
 
 }  // namespace paxos

@@ -46,5 +46,18 @@ TEST_F(ClientBatchTest, AReplyCountsOnlyForASentCallOnTheCurrentConnection) {
   EXPECT_FALSE(is_connected);
 }
 
+TEST_F(ClientBatchTest, LongCallsWaitUntilEarlierOnesAreAnsweredOrWaitAtTheServer) {
+  client = SessionClient(Options(), {.sent_bytes_max = 10'000});
+  OpenSessionFor(kTtl);
+  for (int i = 0; i < 6; ++i) client.Call(now, std::string(5000, 'x'), WhenLate::kWithdraw);
+  const std::vector first = Batch();
+  ASSERT_EQ(first.size(), 2U);
+  client.Cancel(now, CallId(first[1].id.value()));
+  EXPECT_TRUE(std::holds_alternative<CancelCall>(Batch().at(0).body));
+  client.OnReply(now, link, first[0].id, "done");
+  client.OnAnswer(now, link, first[1].id, CallWaits{});
+  EXPECT_EQ(Batch().size(), 2U);
+}
+
 }  // namespace
 }  // namespace paxos::client_batch_test
