@@ -160,13 +160,20 @@ CallId Client::Call(Instant now, Operation operation, std::optional<Duration> ti
   if (const auto* release = std::get_if<lockservice::Release>(&operation))
     return Release(now, {release->name, release->owner, release->token, timeout});
   const paxos::Status valid = ValidateNewOperation(operation);
-  const CallId id = valid.ok() ? CallValid(now, operation, timeout)
+  const CallId id = valid.ok() ? CallInBatch(now, operation, timeout)
                                : calls_.Fail(CallFailure::kRefused, valid.message());
   Advance(now);
   return id;
 }
 
 CallId Client::CallValid(Instant now, const Operation& operation, std::optional<Duration> timeout) {
+  const CallId id = CallInBatch(now, operation, timeout);
+  Advance(now);
+  return id;
+}
+
+CallId Client::CallInBatch(Instant now, const Operation& operation,
+                           std::optional<Duration> timeout) {
   const auto* lease = detail::Find<LeaseCall>(operation);
   const bool takes = lease != nullptr
                          ? TakesSomething(*lease)
@@ -314,8 +321,10 @@ ClientOutput Client::TakeOutput() {
 
 // What an answer leads to is sent with the rest.
 void Client::Advance(Instant now, const ResponseBody* answer) {
-  batched_at_.reset();
   Hear(answer);
+  // A short wait for a free lock must be sent before its time runs out, however long the turn was.
+  if (const auto at = std::exchange(batched_at_, std::nullopt); at && *at < now)
+    calls_.Advance(*at);
   calls_.Advance(now);
   Hear(nullptr);
 }

@@ -195,9 +195,12 @@ class Client {
 
   // ---- for lockd's doors
   // Makes a Call of an operation that passes ValidateNewOperation, and is no Acquire or Release.
-  // The calls of a turn are sent together, with the next input or output.
   CallId CallValid(paxos::Instant now, const Operation& operation,
                    std::optional<paxos::Duration> timeout);
+  // Makes such a call too, but it is sent only with the next input or output, together with the
+  // others of its turn. So a read or a Close that follows may overtake it.
+  CallId CallInBatch(paxos::Instant now, const Operation& operation,
+                     std::optional<paxos::Duration> timeout);
   // Before TakeOutput: gives the requests to the connected server, which is in this process.
   void SendNear(paxos::Instant now, detail::NearServer::Port& port);
   [[nodiscard]] bool has_requests() const { return batched_at_ || calls_.has_requests(); }
@@ -231,7 +234,7 @@ class Client {
   // The calls of CallValid since the last output, ascending. A call that leaves later, or again, is
   // decoded and checked as any other.
   std::vector<std::pair<CallId, detail::Burden>> valid_calls_;
-  std::optional<paxos::Instant> batched_at_;  // of the last CallValid, unless it is sent
+  std::optional<paxos::Instant> batched_at_;  // of the last CallInBatch, unless it is sent
   std::set<CallId> bounded_reads_;            // the pending local reads that have a greatest age
   std::string why_session_is_forbidden_;      // empty: it is not
   paxos::InstanceId answered_by_{};

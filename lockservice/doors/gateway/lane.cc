@@ -27,7 +27,7 @@ CallId Lane::Call(paxos::Instant now, std::uint64_t number, const Operation& ope
     idle_->Set(platform_.Now() + kLaneIdleMax, [this] { CloseIfIdle(); });
   }
   was_used_ = true;
-  const CallId call = client().CallValid(now, operation, timeout);
+  const CallId call = client().CallInBatch(now, operation, timeout);
   numbers_[call] = number;
   return call;
 }

@@ -91,6 +91,17 @@ TEST_F(NearPortsTest, ACallWhoseAnswerIsLostTakesEffectOnce) {
   EXPECT_EQ(server->locks().lease_count(), 1U);
 }
 
+TEST_F(NearPortsTest, ABatchedTakeIsSentThoughItsTurnOutlastsItsTime) {
+  Open();
+  client.CallInBatch(now, Try("a"), milliseconds{1});
+  client.CallInBatch(now, Try("b"), milliseconds{1});
+  EXPECT_EQ(client.next_wakeup(), now);
+  Pass(milliseconds{20});
+  Turns();
+  EXPECT_TRUE(std::holds_alternative<Leased>(last));
+  EXPECT_EQ(server->locks().lease_count(), 2U);
+}
+
 TEST_F(NearPortsTest, RulesJudgeAPortWithoutAServersCertificate) {
   Open(&access, {.remote = "127.0.0.1:0"});
   EXPECT_TRUE(std::holds_alternative<Leased>(Call(Try("a"))));
