@@ -142,12 +142,15 @@ class Client::Running : public std::enable_shared_from_this<Running> {
       lock.unlock();
       return submitted.on_end(ClientIsClosed());
     }
-    if (open_batch_ == nullptr || open_batch_->size() == kBatchCallsMax) {
+    if (open_batch_ == nullptr || open_batch_->size() == kBatchCallsMax ||
+        open_bytes_ >= paxos::detail::kBatchBytesMax) {
+      open_bytes_ = 0;
       auto batch = std::make_shared<Batch>();
-      if (open_batch_ != nullptr) batch->reserve(kBatchCallsMax);
+      if (open_batch_ != nullptr) batch->reserve(open_batch_->size());
       PostInOrder([this, batch] { BeginBatch(*batch); });
       open_batch_ = std::move(batch);
     }
+    open_bytes_ += submitted.payload.size();
     open_batch_->push_back(std::move(submitted));
   }
 
@@ -174,9 +177,10 @@ class Client::Running : public std::enable_shared_from_this<Running> {
   Duration timeout_{};
   std::unique_ptr<Caller> caller_;
   std::optional<detail::ReadRoute> reads_;
-  std::mutex mutex_;  // for the two below
+  std::mutex mutex_;  // for all below
   bool is_open_ = false;
   std::shared_ptr<Batch> open_batch_;
+  std::size_t open_bytes_ = 0;
 };
 
 Result<std::unique_ptr<Client>> Client::Make(const ClientOptions& options) {
