@@ -119,9 +119,13 @@ Status LevelDbLog::OpenDatabase(const CheckProgress* progress) {
 Status LevelDbLog::Reopen(const std::function<Status(const detail::RunningLog&)>& mend) {
   const std::unique_lock lock(reopening_);
   needs_mending_ = lives_on_memory_ = false;
-  gate_->Open();
-  const Status mended = mend({committed_, db_});
-  db_.reset();
+  // A merge during the copy would take the room that the copy needs.
+  const auto close = [this] {
+    gate_->Open();
+    db_.reset();
+  };
+  const Status mended = mend({committed_, db_.get(), close});
+  close();
   return mended.ok() ? OpenDatabase(nullptr) : mended;
 }
 

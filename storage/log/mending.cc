@@ -159,7 +159,7 @@ Status MendDatabase(const Mending& mending, FileSystem& files) {
   const std::string work = WorkFolderOf(mending.database);
   Status status = RemoveFolder(work);
   if (status.ok()) status = WriteNewDatabase(mending, work, files);
-  if (mending.running != nullptr) mending.running->db.reset();
+  if (mending.running != nullptr) mending.running->close();
   if (status.ok()) status = MoveFolder(mending.database, work + "/old", files);
   const Status finished = FinishMending(mending.database, files);
   return status.ok() ? finished : status;

@@ -41,7 +41,8 @@ struct KnownLog {
 // reads through it, and closes it before the switch.
 struct RunningLog {
   KnownLog known;
-  std::unique_ptr<leveldb::DB>& db;
+  leveldb::DB* db = nullptr;
+  std::function<void()> close{};  // may be called twice
 };
 
 struct Mending {

@@ -27,7 +27,7 @@ std::optional<std::string_view> TakeCounted(std::string_view& bytes) {
 
 Status Remains::Open(const std::string& scratch) {
   if (mending_.running != nullptr) {
-    tables_ = mending_.running->db.get();
+    tables_ = mending_.running->db;
     return Status::Ok();
   }
   const std::string& database = mending_.database;
