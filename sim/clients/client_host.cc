@@ -127,6 +127,7 @@ void ClientHost::Input(std::function<void()> input) {
 
 // A timer that follows a steered clock may be late: like the real loop, each turn looks at it.
 void ClientHost::EndTurn() {
+  if (is_in_batch_) return;
   if (!is_catching_up_ && next_wakeup() <= Now()) OnTime(Now());
   Settle();
 }
@@ -219,6 +220,12 @@ void ClientHost::OnBytes(SocketId socket, std::string_view bytes) {
     const auto found = lines_.find(socket);
     if (found != lines_.end()) OnMessage(Line(found->second), kept);  // it may hang up meanwhile
   });
+}
+
+void ClientHost::OnBatch(SocketId socket, std::string_view batch) {
+  is_in_batch_ = ReadsWholeBatches();
+  ClientSockets::OnBatch(socket, batch);
+  if (std::exchange(is_in_batch_, false) && IsRunning()) EndTurn();
 }
 
 }  // namespace paxos::sim

@@ -87,6 +87,8 @@ class ClientHost : private ClientSockets {
   virtual void OnLinkDown(Instant now, LinkId link) = 0;
   // Must make a turn of it.
   virtual void OnMessage(const Line& from, const std::string& bytes) = 0;
+  // Whether CarryOutWishes waits for the last message of a batch.
+  [[nodiscard]] virtual bool ReadsWholeBatches() const { return false; }
   // Connects, sends and tells, as the process wants. True: it may want more.
   virtual bool CarryOutWishes() = 0;
   // It wants nothing more. `rounds`: how often CarryOutWishes returned true.
@@ -96,6 +98,7 @@ class ClientHost : private ClientSockets {
   // ---- ClientSockets
   void OnConnected(SocketId socket) final;
   void OnBytes(SocketId socket, std::string_view bytes) final;
+  void OnBatch(SocketId socket, std::string_view batch) final;
   void OnDisconnected(SocketId socket) final;
 
   void Note(EventKind kind, const std::string& what);
@@ -119,6 +122,7 @@ class ClientHost : private ClientSockets {
   bool is_paused_ = false;
   bool is_catching_up_ = false;  // many inputs in one turn
   bool is_settling_ = false;
+  bool is_in_batch_ = false;
   std::vector<std::function<void()>> held_;  // what came during a pause
   std::map<SocketId, Line> lines_;
   std::optional<Line> line_;

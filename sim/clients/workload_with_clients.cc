@@ -15,6 +15,16 @@ void WorkloadWithClients::AddClient(Cluster& cluster, ClientHost& client) {
   cluster.queue().At(Time{}, [&client] { client.Start(); });
 }
 
+std::string WorkloadWithClients::WhoOwesAnswers() const {
+  for (std::uint64_t node = 1; node <= of_clients_->size(); ++node) {
+    const Program* program = of_clients_->host(NodeId{node}).program();
+    if (program != nullptr && program->owed() > 0)
+      return "node " + std::to_string(node) + " owes " + std::to_string(program->owed()) +
+             " answers";
+  }
+  return "";
+}
+
 ClientHost& WorkloadWithClients::PickClient(std::uint64_t choice) const {
   return *clients_[Mix(choice, 1) % clients_.size()];
 }

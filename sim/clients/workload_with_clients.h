@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "sim/clients/client_host.h"
@@ -24,6 +25,8 @@ class WorkloadWithClients : public Workload {
   // In Begin, at least once. The client starts at time 0, and must live as long as the workload.
   // The first two never die for good.
   void AddClient(Cluster& cluster, ClientHost& client);
+  // For WhyNotSettled. Empty, or a node that still has pending requests.
+  [[nodiscard]] std::string WhoOwesAnswers() const;
 
  private:
   // After so long without an answer, a client asks elsewhere.

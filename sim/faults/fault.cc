@@ -6,14 +6,14 @@ namespace paxos::sim {
 namespace {
 
 constexpr std::array<const char*, kFaultClasses> kNames = {
-    "loss",       "duplication", "tails",          "partition",    "crash",       "harsh-crash",
-    "pause",      "stall",       "failure",        "slow-disk",    "drift",       "slow-turns",
-    "tiny-knobs", "resign",      "clients",        "one-way",      "clog",        "corrupt",
-    "replay",     "client-cut",  "disk-full",      "late-reports", "strobe",      "coarse",
-    "suspend",    "bad-clock",   "minimal-quorum", "late-marks",   "echo",        "damage",
-    "lost-disk",  "rollback",    "stale-answers",  "strangers",    "babble",      "slew",
-    "upgrade",    "snapshots",   "members",        "handover",     "read-leases", "aim",
-    "full-log",   "slow-machine"};
+    "loss",       "duplication",  "tails",          "partition",    "crash",       "harsh-crash",
+    "pause",      "stall",        "failure",        "slow-disk",    "drift",       "slow-turns",
+    "tiny-knobs", "resign",       "clients",        "one-way",      "clog",        "corrupt",
+    "replay",     "client-cut",   "disk-full",      "late-reports", "strobe",      "coarse",
+    "suspend",    "bad-clock",    "minimal-quorum", "late-marks",   "echo",        "damage",
+    "lost-disk",  "rollback",     "stale-answers",  "strangers",    "babble",      "slew",
+    "upgrade",    "snapshots",    "members",        "handover",     "read-leases", "aim",
+    "full-log",   "slow-machine", "batches"};
 
 }  // namespace
 

@@ -59,8 +59,9 @@ enum class FaultClass : std::uint8_t {
   kAim,            // a second fault comes just when a first one has made it matter (world/aim.h)
   kFullLog,        // the log is small, and snapshots often fail, so that it fills
   kSlowMachine,    // slices end after a few commands, and the machine rests between them
+  kBatches,        // no fault: users act in bursts, and the messages of a turn travel together
 };
-inline constexpr std::size_t kFaultClasses = 44;
+inline constexpr std::size_t kFaultClasses = 45;
 bool IsKnown(FaultClass fault);
 std::string ShortText(FaultClass fault);
 

@@ -6,10 +6,11 @@
 namespace paxos::sim {
 
 // Clocks may be as bad there as anywhere, snapshots as frequent, read leases on, and machines slow.
+// Clients may send batches.
 inline bool IsHarmless(FaultClass fault) {
   return fault == FaultClass::kDrift || fault == FaultClass::kCoarse ||
          fault == FaultClass::kSnapshots || fault == FaultClass::kReadLeases ||
-         fault == FaultClass::kSlowMachine;
+         fault == FaultClass::kSlowMachine || fault == FaultClass::kBatches;
 }
 
 inline bool IsQuiet(FaultClasses classes) {
@@ -18,6 +19,7 @@ inline bool IsQuiet(FaultClasses classes) {
   classes.Remove(FaultClass::kSnapshots);
   classes.Remove(FaultClass::kReadLeases);
   classes.Remove(FaultClass::kSlowMachine);
+  classes.Remove(FaultClass::kBatches);
   return classes == FaultClasses{};
 }
 

@@ -47,15 +47,23 @@ void ReadProbes::OnLead() {
 }
 
 void ReadProbes::Ask(NodeId node) {
-  const ReadId id = ++last_id_;
-  probes_[id] = {log_.most_applied(), queue_.now()};
-  targets_.AskRead(node, id);
+  std::vector<ReadId> reads(has_bursts_ && random_.Chance(1, 4) ? random_.Between(2, 4) : 1);
+  for (ReadId& id : reads) {
+    id = ++last_id_;
+    probes_[id] = {log_.most_applied(), queue_.now(), reads.front()};
+  }
+  targets_.AskReadsInOneTurn(node, reads);
 }
 
 void ReadProbes::OnSend(const Envelope& envelope) {
   if (std::holds_alternative<Heartbeat>(envelope.message) ||
       std::holds_alternative<HeartbeatAck>(envelope.message))
     confirmed_[envelope.from] = queue_.now();
+  const auto* question = std::get_if<AskReadIndex>(&envelope.message);
+  const auto asker = question != nullptr ? probes_.find(question->read.id) : probes_.end();
+  for (auto each = asker;
+       each != probes_.end() && each->second.first_of_turn == asker->second.first_of_turn; ++each)
+    each->second.shares_question = each != asker;
 }
 
 // A lone voter need not send anything.
@@ -74,6 +82,7 @@ void ReadProbes::OnRead(NodeId node, const Done& outcome) {
   const auto found = probes_.extract(ready != nullptr ? ready->id : refused->id);
   if (!found || ready == nullptr) return;
   const Probe& probe = found.mapped();
+  if (probe.shares_question && on_shared_read_) on_shared_read_();
   PAXOS_CHECK("R1", IsConfirmed(probe, ready->slot), node, outcome);
   if (stale_reads_ != nullptr)
     *stale_reads_ += log_.applied(node) < probe.must_see ? 1 : 0;

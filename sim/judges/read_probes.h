@@ -6,7 +6,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <utility>
+#include <vector>
 
 #include "paxos/core/message.h"
 #include "paxos/output.h"
@@ -23,6 +26,9 @@ class ReadTargets {
   virtual ~ReadTargets() = default;
   [[nodiscard]] virtual std::size_t size() const = 0;
   virtual void AskRead(NodeId node, ReadId read) = 0;
+  virtual void AskReadsInOneTurn(NodeId node, const std::vector<ReadId>& reads) {
+    for (const ReadId read : reads) AskRead(node, read);
+  }
 };
 
 class ReadProbes {
@@ -44,11 +50,17 @@ class ReadProbes {
   void ExpectConfirmationByVoters(const MemberLog& members) { members_ = &members; }
   void ExpectConfirmationBy(std::size_t majority) { majority_ = majority; }
   void OnSend(const Envelope& envelope);
+  // From here on, a node is often asked several reads in one turn.
+  void AskInBursts() { has_bursts_ = true; }
+  // `tell` is called for a read that is ready by the question that an earlier read has sent.
+  void TellSharedReadsTo(std::function<void()> tell) { on_shared_read_ = std::move(tell); }
 
  private:
   struct Probe {
     CommandIndex must_see{};
     Time asked{};
+    ReadId first_of_turn{};
+    bool shares_question = false;
   };
 
   void AskSoon();
@@ -66,6 +78,8 @@ class ReadProbes {
   std::size_t majority_ = 0;
   std::map<NodeId, Time> confirmed_;  // when each last sent a heartbeat, or answered one
   std::uint64_t* stale_reads_ = nullptr;
+  bool has_bursts_ = false;
+  std::function<void()> on_shared_read_;
 };
 
 }  // namespace paxos::sim

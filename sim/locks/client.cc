@@ -16,12 +16,13 @@ constexpr std::uint64_t kMessagesPerDamage = 64;
 
 LockClient::LockClient(Cluster& cluster, LockJudge& judge, ClientId id,
                        const lockservice::ClientOptions& options, HistoryWriter& writer,
-                       LockUserEvents& user)
+                       LockUserEvents& user, MarkSet& batch_marks)
     : ClientHost(cluster, id),
       lock_judge_(judge),
       options_(options),
       writer_(writer),
-      user_(user) {}
+      user_(user),
+      batch_marks_(batch_marks) {}
 
 // ---- the process ----------------------------------------------------------------------------
 
@@ -29,6 +30,7 @@ void LockClient::OnStart(std::uint64_t seed) {
   options_.seed = seed;
   client_.emplace(options_);
   judge_.emplace(lock_judge_, options_);
+  batches_.emplace(cluster(), batch_marks_);
   user_.OnStarted();
 }
 
@@ -86,12 +88,14 @@ void LockClient::Send(const lockservice::Request& request) {
   const auto [sent, is_first] = sent_.try_emplace(request.id);
   sent->second.body = request.body;
   if (is_first) sent->second.asked = lock_judge_.acknowledged();
+  batches_->OnSent<lockservice::CallRequest>(request.id, request.body);
   cluster().sockets().SendToServer(line()->socket, Encode(request));
 }
 
 // ---- from the network -----------------------------------------------------------------------
 
 void LockClient::OnLinkUp(Instant now, LinkId link) {
+  batches_->OnConnected(line()->socket, line()->node);
   judge_->OnConnected();
   client_->OnConnected(now, link);
 }
@@ -109,6 +113,7 @@ void LockClient::OnResponse(const Line& from, const lockservice::Response& respo
     each->OnResponse(id(), from.socket, response);
   const auto request = sent_.find(response.id);
   if (request != sent_.end()) JudgeAnswer(request->second, response.id, response.body);
+  batches_->OnAnswer(response.id, response.body);
   judge_->OnAnswer(Now(), response);
   const auto* retry = std::get_if<RetryReason>(&response.body);
   if (retry != nullptr && *retry == RetryReason::kWaitsUnwatched) has_polled_ = true;

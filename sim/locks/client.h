@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "lockservice/client/client.h"
+#include "sim/clients/batches.h"
 #include "sim/clients/client_host.h"
 #include "sim/locks/client_judge.h"
 #include "sim/locks/history.h"
@@ -33,8 +34,8 @@ class LockClient final : public Believer, public ClientHost {
  public:
   // Each life has a seed of its own in place of `options.seed`.
   LockClient(Cluster& cluster, LockJudge& judge, ClientId id,
-             const lockservice::ClientOptions& options, HistoryWriter& writer,
-             LockUserEvents& user);
+             const lockservice::ClientOptions& options, HistoryWriter& writer, LockUserEvents& user,
+             MarkSet& batch_marks);
 
   // Calls the client, if there is one that runs, and carries out what it then wants.
   template <class Act>
@@ -87,6 +88,8 @@ class LockClient final : public Believer, public ClientHost {
   lockservice::ClientOptions options_;
   HistoryWriter& writer_;
   LockUserEvents& user_;
+  MarkSet& batch_marks_;
+  std::optional<detail::ClientBatches> batches_;
   std::optional<lockservice::Client> client_;
   std::optional<ClientJudge> judge_;  // as long as the client
   bool has_polled_ = false;

@@ -60,6 +60,8 @@ void DrawTimes(Random times, const Swarm& swarm, LockSwarm& world) {
 void DrawOddities(Random more, const Swarm& swarm, LockSwarm& world) {
   // A client that waits for much names no longer every wait in each call.
   if (more.Chance(1, 4)) world.user.pending_max = LogUniform(more, 5, 24);
+  if (swarm.classes.Has(FaultClass::kBatches))
+    world.user.burst_max = std::min<std::size_t>(world.user.pending_max, 8);
   // Sessions that may end during an election: few seeds, since they live on keep-alives.
   if (more.Chance(1, 4)) world.user.ttl_min = swarm.replica.election_timeout_max / 2;
   // The servers may lower a TTL as well as raise it (S17).

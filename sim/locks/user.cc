@@ -172,11 +172,12 @@ void LockUser::OnGranted(const Wanted& lock, Token token) {
 // ---- acts -----------------------------------------------------------------------------------
 // What a user does, as chance has it.
 
-void LockUser::ActSoon() {
-  queue_.After(Exponential(random_.Next(), options_.think_mean), [this, life = life_] {
+void LockUser::ActSoon(int last_burst) {
+  queue_.After(Exponential(random_.Next(), last_burst * options_.think_mean), [this, life = life_] {
     if (life != life_ || is_winding_down_) return;
-    Act();
-    ActSoon();
+    const int burst = detail::DrawBurst(random_, options_.burst_max);
+    for (int i = 0; i < burst; ++i) Act();
+    ActSoon(burst);
   });
 }
 

@@ -21,6 +21,7 @@ struct LockUserOptions {
   Duration ttl_max = seconds{10};
   std::size_t pending_max = 4;
   std::size_t held_max = 4;
+  std::size_t burst_max = 1;  // things that it does in one turn
   // Of what an ObjectUser does, so much is for leases.
   std::uint64_t lease_eighths = 0;
   std::uint64_t key_eighths = 0;  // of the calls about leases, those that edit keys
@@ -94,7 +95,7 @@ class LockUser final : public ClientUser {
     std::vector<Held> held{};
   };
 
-  void ActSoon();
+  void ActSoon(int last_burst = 1);
   void Act();
   void Open();
   void Inherit(Legacy legacy);

@@ -56,7 +56,8 @@ LockWorld::~LockWorld() = default;
 LockWorld::Seat::Seat(LockWorld& world, ClientId id)
     : writer(world.cluster_->queue(), world.UsesObjects(id) ? world.unjudged_ : world.history_, id),
       user(world.MakeUser(id, writer)),
-      client(*world.cluster_, world.judge_, id, world.options_.client, writer, *user) {
+      client(*world.cluster_, world.judge_, id, world.options_.client, writer, *user,
+             world.batch_marks_) {
   user->Attach(client);
 }
 
@@ -94,6 +95,7 @@ void LockWorld::Begin(Cluster& cluster) {
     doors_ = std::make_unique<DoorWorld>(cluster, judge_, slack, ClientId{options_.clients});
     for (ClientHost* client : doors_->clients()) AddClient(cluster, *client);
   }
+  detail::MarkSharedReads(cluster, doors_ ? doors_->batch_marks() : batch_marks_);
   MeasureIdleness(0);
   snapshots_.Begin(cluster);
 }
@@ -165,13 +167,7 @@ std::string LockWorld::WhyNotSettled() const {
   for (const auto& [id, lease] : judge_.spec().locks().leases()) {
     if (lease.deadline) return "lease " + ShortText(id) + " has not ended";
   }
-  for (std::uint64_t node = 1; node <= cluster_->size(); ++node) {
-    const Program* program = cluster_->host(NodeId{node}).program();
-    if (program != nullptr && program->owed() > 0)
-      return "node " + std::to_string(node) + " owes " + std::to_string(program->owed()) +
-             " answers";
-  }
-  return "";
+  return WhoOwesAnswers();
 }
 
 bool LockWorld::IsEndless(SessionId session) const {
@@ -234,6 +230,7 @@ WorkloadKind LockKind() {
                   {"given_up", "locks too busy"},
                   {"conditional", "conditional"}};  // clock-conditional breaches, without a bound
   kind.marks = LockMarkTable();
+  detail::AddLockBatchMarks(kind.marks);
   kind.text_of_command = TextOfLockCommand;
   kind.transcript = [](Transcript::Sink sink) {
     return std::make_unique<LockTranscript>(std::move(sink));
@@ -253,6 +250,13 @@ WorkloadKind DoorKind() {
                   {"grants", "grants", 20}};
   for (const ProbeKind& probe : kProbeKinds) kind.figures.push_back({probe.key, probe.text});
   return kind;
+}
+
+// With doors, only the gateways' batches count, so that native clients cannot stand in for them.
+MarkSet LockWorld::marks() const {
+  MarkSet all = marks_.hits();
+  all.AddBehind(LockMarkTable().size(), doors_ ? doors_->batch_marks() : batch_marks_);
+  return all;
 }
 
 std::vector<std::uint64_t> LockWorld::figures() const {

@@ -67,7 +67,7 @@ class LockWorld final : public WorkloadWithClients {
   void Conclude() override;
   // Those of LockKind().
   [[nodiscard]] std::vector<std::uint64_t> figures() const override;
-  [[nodiscard]] MarkSet marks() const override { return marks_.hits(); }
+  [[nodiscard]] MarkSet marks() const override;
   // Complete once the run is concluded.
   [[nodiscard]] const History* history() const override { return &history_; }
   void OnPicture(Picture& picture) override { judge_.AddSpectator(picture_.emplace(picture)); }
@@ -108,6 +108,7 @@ class LockWorld final : public WorkloadWithClients {
   std::deque<Seat> seats_;
   std::unique_ptr<DoorWorld> doors_;
   LockMarks marks_;
+  MarkSet batch_marks_;  // of the native clients
   std::optional<LockPicture> picture_;
   Duration idle_{};  // no client waited for anything or had asked within a second
 };

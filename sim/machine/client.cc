@@ -29,6 +29,7 @@ void MachineClient::OnStart(std::uint64_t seed) {
   SessionClientOptions options = shared_.load.client;
   options.seed = seed;
   client_.emplace(options, CalledService{.payload_bytes_max = kServicePayloadBytesMax});
+  batches_.emplace(cluster(), shared_.judge.batch_marks());
 }
 
 void MachineClient::OnDeath() {
@@ -49,8 +50,12 @@ std::string MachineClient::WhyNotDone() const {
 // ---- what the user does ---------------------------------------------------------------------
 
 void MachineClient::ActSoon() {
-  cluster().queue().After(Exponential(random_.Next(), shared_.load.think_mean), [this] {
-    Turn([this](Instant now) { stage_ == Stage::kWorking ? Work(now) : Finish(now); });
+  cluster().queue().After(Exponential(random_.Next(), burst_ * shared_.load.think_mean), [this] {
+    burst_ = stage_ == Stage::kWorking ? detail::DrawBurst(random_, shared_.load.burst_max) : 1;
+    Turn([this](Instant now) {
+      if (stage_ != Stage::kWorking) return Finish(now);
+      for (int i = 0; i < burst_; ++i) Work(now);
+    });
     if (stage_ != Stage::kDone) ActSoon();
   });
 }
@@ -58,7 +63,9 @@ void MachineClient::ActSoon() {
 void MachineClient::Work(Instant now) {
   if (!paging_) Subscribe(now);
   const MachineLoad& load = shared_.load;
-  const Duration patience = LogUniform(random_, load.patience_min, load.patience_max);
+  // Some calls of a burst are withdrawn while the others are on their way through the log.
+  const Duration patience_min = burst_ > 1 ? load.patience_min / 4 : load.patience_min;
+  const Duration patience = LogUniform(random_, patience_min, load.patience_max);
   const bool has_room = client_->pending() < load.pending_max + (paging_ ? 1 : 0);
   if (shared_.test.draw_question && random_.Chance(1, 3)) {
     if (has_room) Ask(now, patience);
@@ -140,13 +147,20 @@ void MachineClient::OnMessage(const Line& from, const std::string& bytes) {
   const SessionResponse response = *Decode<SessionResponse>(bytes);
   if (paxos::detail::BusyNoticeIn(response) != nullptr)
     return Turn([&](Instant now) { client_->OnBusy(now, from.link); });
+  batches_->OnAnswer(response.id, response.answer);
   if (awaited_ == CallId{response.id.value()} && SaysThatItWaits(response.answer))
     OnAwaitedEnded(CallAnswered{});
   Turn([&](Instant now) { client_->OnAnswer(now, from.link, response.id, response.answer); });
 }
 
+void MachineClient::OnTime(Instant now) {
+  client_->AdvanceAndSend(now, [this](RequestId id, const SessionRequestBody& body) {
+    Send({id, body});
+  });
+}
+
 bool MachineClient::CarryOutWishes() {
-  client_->Advance(Now());
+  OnTime(Now());
   const SessionClientOutput output = client_->TakeOutput();
   const std::vector<EndedCall> ended = client_->TakeEnded();
   if (output.disconnect) HangUp(*output.disconnect);
@@ -161,6 +175,7 @@ void MachineClient::Send(const SessionRequest& request) {
   if (const auto* call = std::get_if<SessionCall>(&request.body))
     shared_.judge.OnSent(tickets_.at(CallId{request.id.value()}), {call->session, call->seq});
   shared_.drawing.OnRequestSent(id(), line()->node, request);
+  batches_->OnSent<SessionCall>(request.id, request.body);
   cluster().sockets().SendToServer(line()->socket, Encode(request));
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "paxos/session/client.h"
+#include "sim/clients/batches.h"
 #include "sim/clients/client_host.h"
 #include "sim/machine/drawing.h"
 #include "sim/machine/judge.h"
@@ -24,6 +25,7 @@ struct MachineLoad {
   Duration ttl_min{};
   Duration ttl_max{};
   std::size_t pending_max = 1;
+  std::size_t burst_max = 1;  // things that a client does in one turn
 };
 
 class MachineClient final : public ClientHost {
@@ -47,13 +49,15 @@ class MachineClient final : public ClientHost {
   // ---- ClientHost
   void OnStart(std::uint64_t seed) override;
   void OnDeath() override;
-  void OnTime(Instant now) override { client_->Advance(now); }
+  void OnTime(Instant now) override;
   void OnWakeUp(Instant now) override { client_->OnResume(now); }
   void OnLinkUp(Instant /*now*/, LinkId link) override {
+    batches_->OnConnected(line()->socket, line()->node);
     client_->OnConnected(link, paxos::detail::ServerKind::kChecksTies);
   }
   void OnLinkDown(Instant now, LinkId link) override { client_->OnDisconnected(now, link); }
   void OnMessage(const Line& from, const std::string& bytes) override;
+  [[nodiscard]] bool ReadsWholeBatches() const override { return true; }
   bool CarryOutWishes() override;
   [[nodiscard]] Instant next_wakeup() const override { return client_->next_wakeup(); }
 
@@ -73,6 +77,8 @@ class MachineClient final : public ClientHost {
   Shared shared_;
   Random random_;
   std::optional<SessionClient> client_;
+  std::optional<detail::ClientBatches> batches_;
+  int burst_ = 1;  // what the user does, or did last, in one turn
   Stage stage_ = Stage::kWorking;
   std::optional<CallId> opening_or_closing_;
   std::optional<CallId> awaited_;                   // the last call, or the last question

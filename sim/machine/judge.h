@@ -63,6 +63,8 @@ class MachineJudge final : public Observer {
   };
   [[nodiscard]] const Totals& totals() const { return totals_; }
   [[nodiscard]] const MarkSet& marks() const { return marks_; }
+  [[nodiscard]] MarkSet& batch_marks() { return batch_marks_; }
+  [[nodiscard]] const MarkSet& batch_marks() const { return batch_marks_; }
   [[nodiscard]] std::size_t sessions() const { return table_.size(); }
   // The machine that runs through, and how far it is.
   [[nodiscard]] const ServiceMachine& machine() const { return machine_.machine(); }
@@ -107,6 +109,7 @@ class MachineJudge final : public Observer {
   Levels levels_;                                            // of the last command
   Totals totals_;
   MarkSet marks_;
+  MarkSet batch_marks_;
 };
 
 }  // namespace paxos::sim

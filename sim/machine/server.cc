@@ -40,6 +40,7 @@ void MachineServer::OnClosed(SocketId socket) {
   gate_.OnDisconnect(ConnectionId{socket.value()});
   subscriptions_.OnDisconnect(ConnectionId{socket.value()});
   apply_.OnDisconnect(ConnectionId{socket.value()});
+  answers_.OnDisconnect(ConnectionId{socket.value()});
 }
 
 void MachineServer::OnBytes(Instant now, SocketId from, std::string_view bytes) {
@@ -48,6 +49,7 @@ void MachineServer::OnBytes(Instant now, SocketId from, std::string_view bytes) 
   now_ = now;
   if (request.id == paxos::detail::kTieRequest)
     return gate_.OnTies(asker.connection, std::get<Question>(request.body).payload);
+  answers_.OnRequest(asker, request.body);
   const std::optional<SessionId> session = paxos::detail::SessionNamedIn(request.body);
   if (!session || gate_.Admits(asker.connection, {*session})) return Serve(asker, request.body);
   if (server_.IsLeading() && !apply_.Admit(asker.connection, bytes.size()))
@@ -72,7 +74,7 @@ void MachineServer::Serve(const Asker& asker, const SessionRequestBody& request)
 // Clients have no certificates, so no call names a user.
 void MachineServer::On(Instant now, const Asker& asker, const SessionCall& call) {
   if (!apply_.real().NeedsUsers().has_value()) return OnAnswer(asker, RetryReason::kOverloaded);
-  server_.Submit(now, asker, call);
+  server_.SubmitEncoded(now, asker, {call.session, call.seq}, EncodeCommand(call));
 }
 
 void MachineServer::On(Instant now, const Asker& asker, const KeepAlive& keep_alive) {
@@ -80,14 +82,20 @@ void MachineServer::On(Instant now, const Asker& asker, const KeepAlive& keep_al
 }
 
 void MachineServer::On(Instant now, const Asker& asker, const Question& question) {
-  if (std::optional<ReadEmitted> read = detail::EventsAskedBy(question))
+  if (std::optional<ReadEmitted> read = detail::EventsAskedBy(question)) {
+    answers_.OnPassedOn(asker);
     return subscriptions_.OnRequest(now, asker, *std::move(read));
+  }
   if (!apply_.AdmitQuestion(asker.connection, question.payload))
     return OnAnswer(asker, RetryReason::kOverloaded);
-  server_.Read(now, asker, [this, question](const Asker& to) { apply_.Ask(to, question.payload); });
+  server_.Read(now, asker, [this, question](const Asker& to) {
+    answers_.OnPassedOn(to);
+    apply_.Ask(to, question.payload);
+  });
 }
 
 void MachineServer::Tell(const Asker& to, SessionAnswer answer) {
+  std::holds_alternative<CallWaits>(answer) ? answers_.OnWaits(to) : answers_.OnFinalAnswer(to);
   responses_.emplace_back(to.connection, Encode(SessionResponse{to.request, std::move(answer)}));
 }
 
@@ -96,6 +104,8 @@ void MachineServer::OnAnswer(const Asker& asker, ServerAnswer answer) {
   const auto* result = std::get_if<EncodedResult>(&answer);
   if (result != nullptr && result->index > server_.applied() && plain_ != nullptr)
     plain_->OnToldAhead(result->index, *Decode<SessionResult>(result->result));
+  std::holds_alternative<CallWaits>(answer) ? answers_.OnWaits(asker)
+                                            : answers_.OnFinalAnswer(asker);
   responses_.emplace_back(asker.connection, EncodeResponse(asker.request, answer));
 }
 
@@ -109,6 +119,7 @@ void MachineServer::Drain(Instant now) {
     gate_.TellOfNewInstance();
     subscriptions_.EndTurn(now_);
   });
+  if (!node().failed() && !node().replica().IsHandingOver()) answers_.OnTurnEnd(server_.requests());
   for (auto& [connection, bytes] : std::exchange(responses_, {})) {
     const SocketId to{connection.value()};
     drawing_.OnResponseSent(self_, to, bytes);

@@ -12,6 +12,7 @@
 #include "paxos/session/gate.h"
 #include "paxos/session/server.h"
 #include "paxos/session/subscriptions.h"
+#include "sim/machine/answer_judge.h"
 #include "sim/machine/drawing.h"
 #include "sim/machine/guarded_machine.h"
 #include "sim/machine/judged_scheduler.h"
@@ -65,6 +66,7 @@ class MachineServer final : public Program, private SessionServerEvents {
   MachineJudge* plain_;
   detail::SliceJudge slices_{self_, *machine_, plain_};
   detail::GuardedMachine guarded_{*machine_, slices_};
+  detail::AnswerJudge answers_;
   SessionServer server_;
   detail::JudgedScheduler apply_;
   paxos::detail::SessionGate gate_{server_, *this};

@@ -99,6 +99,8 @@ MachineLoad DrawMachineLoad(const Swarm& swarm, std::size_t clients) {
   load.ttl_min = 2 * election + load.client.answer_timeout;
   load.ttl_max = 4 * load.ttl_min;
   load.pending_max = LogUniform(random, 2, 8);
+  if (swarm.classes.Has(FaultClass::kBatches))
+    load.burst_max = load.pending_max = LogUniform(random, 3, 12);
   return load;
 }
 
@@ -110,6 +112,9 @@ SessionServerOptions MachineServerOptions(const Swarm& swarm) {
   options.sessions.event_bytes_max = LogUniform(random, 50, 5000);
   if (swarm.classes.Has(FaultClass::kHandover))
     options.machine_stall_max = LogUniform(random, milliseconds{500}, seconds{5});
+  if (swarm.classes.Has(FaultClass::kBatches) && swarm.classes.Has(FaultClass::kTinyKnobs))
+    options.requests = {.requests_max = LogUniform(random, 12, 64),
+                        .requests_per_connection_max = LogUniform(random, 3, 16)};
   return options;
 }
 
@@ -184,6 +189,7 @@ AuditedMachine MachineWorkload::audited() const {
 }
 
 void MachineWorkload::Begin(Cluster& cluster) {
+  detail::MarkSharedReads(cluster, judge_.batch_marks());
   judge_.Attach(cluster);
   cluster.AddObserver(judge_);
   if (databases_) {
@@ -217,6 +223,7 @@ std::string MachineWorkload::WhyNotSettled() const {
     if (!why.empty()) return "client " + std::to_string(client.id().value()) + " " + why;
   }
   if (judge_.sessions() > 0) return "a session that nobody keeps alive does not end";
+  if (std::string why = WhoOwesAnswers(); !why.empty()) return why;
   return databases_ ? databases_->WhyNotSettled() : "";
 }
 
@@ -225,6 +232,12 @@ std::string MachineWorkload::WhyNotSettled() const {
 std::vector<std::uint64_t> MachineWorkload::figures() const {
   const MachineJudge::Totals& totals = judge_.totals();
   return {totals.calls, totals.replies, totals.answers};
+}
+
+MarkSet MachineWorkload::marks() const {
+  MarkSet all = judge_.marks();
+  all.AddBehind(kMachineMarks.size(), judge_.batch_marks());
+  return all;
 }
 
 WorkloadKind MachineKind(const MachineTest<>& test) {
@@ -236,6 +249,7 @@ WorkloadKind MachineKind(const MachineTest<>& test) {
   kind.figures = {
       {"calls", "calls applied", 0, kIfNoCall}, {"replies", "replies"}, {"answers", "answers"}};
   kind.marks.assign(marks.begin(), marks.end());
+  detail::AddMachineBatchMarks(kind.marks);
   kind.text_of_command = [words](std::string_view command) { return words.OfCommand(command); };
   kind.transcript = [words](Transcript::Sink sink) { return words.NewTranscript(std::move(sink)); };
   constexpr std::uint64_t kModelsAliveMax = 8;

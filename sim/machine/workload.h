@@ -43,7 +43,7 @@ class MachineWorkload final : public WorkloadWithClients {
   }
 
   [[nodiscard]] std::vector<std::uint64_t> figures() const override;
-  [[nodiscard]] MarkSet marks() const override { return judge_.marks(); }
+  [[nodiscard]] MarkSet marks() const override;
   void OnHistory(CallHistory& history) override { judge_.WriteInto(history); }
   void OnPicture(Picture& picture) override { drawing_.DrawInto(picture); }
 

@@ -1,6 +1,7 @@
 #include "sim/paxsim/service.h"
 
 #include <fstream>
+#include <functional>
 #include <iterator>
 #include <map>
 #include <utility>
@@ -29,6 +30,10 @@ struct Halve {
   std::uint64_t key = 0;
   friend PAXOS_SERIALIZE(Halve, key);
 };
+struct Measure {
+  std::string text{};
+  friend PAXOS_SERIALIZE(Measure, text);
+};
 struct CountKeys {
   static constexpr std::uint32_t kLevel = 3;
   void serialize(auto& /*archive*/, unsigned /*version*/) {}
@@ -36,7 +41,7 @@ struct CountKeys {
 
 struct Sums {
   static constexpr std::uint32_t kLevel = 3;
-  using Call = std::variant<Add, Await, Halve>;
+  using Call = std::variant<Add, Await, Halve, Measure>;
   using Question = std::variant<std::uint64_t, CountKeys>;
 
   std::uint64_t Apply(const Add& add, Context& context) {
@@ -51,6 +56,7 @@ struct Sums {
     return kWaits;
   }
   std::uint64_t Apply(const Halve& halve) { return sums[halve.key] /= 2; }
+  std::uint64_t Apply(const Measure& measure) { return sums[1] = measure.text.size(); }
   [[nodiscard]] std::uint64_t Answer(std::uint64_t key) const {
     return sums.contains(key) ? sums.at(key) : 0;
   }
@@ -159,6 +165,12 @@ std::string DrawCall(Random& random) {
   return random.Chance(1, 8) ? EncodeCall<Sums>(Halve{key}) : EncodeCall<Sums>(Add{key});
 }
 
+// Some of these calls just fit a slot, and some just do not.
+std::string DrawCallForSlotsOf(std::size_t bytes, Random& random) {
+  if (!random.Chance(1, 40)) return DrawCall(random);
+  return EncodeCall<Sums>(Measure{std::string(bytes - random.Below(128), 'x')});
+}
+
 std::string DrawQuestion(Random& random) {
   return random.Chance(1, 8) ? EncodeQuestion<Sums>(CountKeys{})
                              : EncodeQuestion<Sums>(random.Below(3));
@@ -175,7 +187,9 @@ MachineTest<> TestOf() {
 
 std::unique_ptr<Workload> Make(const Swarm& swarm) {
   const bool is_on_disk = Chance(swarm.seed).Of(Subject::kShare, 1).Chance(1, 2);
-  const MachineTest<> test = is_on_disk ? TestOf<SumsOnDisk>() : TestOf<Sums>();
+  MachineTest<> test = is_on_disk ? TestOf<SumsOnDisk>() : TestOf<Sums>();
+  if (swarm.classes.Has(FaultClass::kBatches) && swarm.classes.Has(FaultClass::kTinyKnobs))
+    test.draw_call = std::bind_front(DrawCallForSlotsOf, swarm.replica.batch_bytes_max);
   auto workload = std::make_unique<MachineWorkload>(test, swarm);
   if (swarm.classes.Has(FaultClass::kSlowMachine))
     workload->ConcludeWith(

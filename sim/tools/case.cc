@@ -103,10 +103,19 @@ bool ReadWithout(std::istream& words, Recipe& recipe) {
   return true;
 }
 
+// Cases from before the class `batches` cannot name it under "without". So a case has that class
+// only if it says so.
+bool ReadWith(std::istream& words, Recipe& recipe) {
+  recipe.allowed.Add(FaultClass::kBatches);
+  std::string name;
+  return words >> name && FaultNamed(name) == FaultClass::kBatches && !(words >> name);
+}
+
 bool ReadLine(const std::string& kind, std::istream& words, Recipe& recipe) {
   if (kind == "workload") return static_cast<bool>(words >> recipe.workload);
   if (kind == "seed") return static_cast<bool>(words >> recipe.seed);
   if (kind == "nodes") return static_cast<bool>(words >> recipe.nodes);
+  if (kind == "with") return ReadWith(words, recipe);
   if (kind == "without") return ReadWithout(words, recipe);
   if (kind == "faults" || kind == "fault") {
     if (!recipe.faults) recipe.faults.emplace();
@@ -144,6 +153,7 @@ std::string CaseText(const Recipe& recipe, const std::vector<std::string>& comme
   }
   text +=
       fmt::format("workload {}\nseed {}\nnodes {}\n", recipe.workload, recipe.seed, recipe.nodes);
+  if (recipe.allowed.Has(FaultClass::kBatches)) text += "with batches\n";
   if (recipe.allowed != FaultClasses::All())
     text += "without " + ShortText(recipe.allowed.Others()) + "\n";
   if (recipe.noise) text += fmt::format("noise {}\n", recipe.noise->count());
@@ -153,6 +163,7 @@ std::string CaseText(const Recipe& recipe, const std::vector<std::string>& comme
 Result<Recipe> LoadCase(std::istream& in, const std::string& workload) {
   Recipe recipe;
   recipe.workload = workload;
+  recipe.allowed.Remove(FaultClass::kBatches);
   for (std::string line; std::getline(in, line);) {
     std::istringstream words(line.substr(0, line.find('#')));
     std::string kind;

@@ -4,6 +4,7 @@
 //   workload locks
 //   seed 7
 //   nodes 3                                            0: as the seed says
+//   with batches                                       that class is off unless this line allows it
 //   without loss tails                                 classes that are off
 //   noise 14345678901                                  nanoseconds
 //   fault 4123456000 crash 1f3a9c0b12345678 2100000    at, class, choice in hex, how long

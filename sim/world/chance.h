@@ -42,6 +42,7 @@ enum class Subject : std::uint8_t {
   kReadLease,    // that a process is started with
   kAim,          // the moments that faults aim at
   kSlice,        // where slices end
+  kBatch,        // which batches of requests a fault aims at
 };
 
 class Chance {

@@ -83,6 +83,7 @@ void Cluster::Begin() {
   }
   CarryFrom(swarm_.faults.begin());
   if (!swarm_.classes.Has(FaultClass::kReadLeases)) probes_.ExpectConfirmationByVoters(members());
+  if (swarm_.classes.Has(FaultClass::kBatches)) probes_.AskInBursts();
   probes_.Begin();
   proposals_.Begin();
   workload_.Begin(*this);
@@ -250,6 +251,12 @@ void Cluster::OnOutcome(NodeId node, const Done& outcome) {
 void Cluster::OnRead(NodeId node, const Done& outcome) {
   probes_.OnRead(node, outcome);
   for (Observer* each : observers_) each->OnRead(node, outcome);
+}
+void Cluster::OnBatch(NodeId node, SocketId socket, std::string_view batch) {
+  host(node).InOneTurn([&] { ServerSockets::OnBatch(node, socket, batch); });
+}
+void Cluster::AskReadsInOneTurn(NodeId node, const std::vector<ReadId>& reads) {
+  host(node).InOneTurn([&] { ReadTargets::AskReadsInOneTurn(node, reads); });
 }
 void Cluster::AskRead(NodeId node, ReadId read) {
   host(node).Do([read](Program& program, Instant now) { program.node().Read(now, read); });

@@ -134,6 +134,7 @@ class Cluster final : private NetworkEvents,
   void OnBytes(NodeId node, SocketId socket, std::string_view bytes) override {
     host(node).OnBytes(socket, bytes);
   }
+  void OnBatch(NodeId node, SocketId socket, std::string_view batch) override;
   void OnClosed(NodeId node, SocketId socket) override { host(node).OnClosed(socket); }
   // ---- NodeViews
   [[nodiscard]] const DiskImage& image(NodeId node) const override;
@@ -142,6 +143,7 @@ class Cluster final : private NetworkEvents,
   [[nodiscard]] const Replica* replica(NodeId node) const override;
   // ---- ReadTargets
   void AskRead(NodeId node, ReadId read) override;
+  void AskReadsInOneTurn(NodeId node, const std::vector<ReadId>& reads) override;
   // ---- ProposalTargets
   bool AskProposal(NodeId node, ProposalId proposal, const Command& command) override;
   // ---- Greeter

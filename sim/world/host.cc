@@ -221,7 +221,7 @@ void Host::Calm() {
   outputs_.Calm();
   disk_.Calm();
   Resume();
-  if (options_.levels != Newest()) Crash(Death::kSocketsClosed);
+  if (!RunsNewest()) Crash(Death::kSocketsClosed);
 }
 
 // ---- inputs and turns -----------------------------------------------------------------------
@@ -234,9 +234,16 @@ void Host::Input(Act input) {
   EndTurnSoon();
 }
 
+void Host::InOneTurn(const std::function<void()>& inputs) {
+  expects_more_inputs_ = true;
+  inputs();
+  expects_more_inputs_ = false;
+  if (!is_paused_) EndTurnSoon();
+}
+
 // What comes in until the turn ends shares a slot, a batch and a flush.
 void Host::EndTurnSoon() {
-  if (turn_ends_soon_ || program_ == nullptr) return;
+  if (turn_ends_soon_ || expects_more_inputs_ || program_ == nullptr) return;
   const Duration turn_max = is_calm_ ? Duration{} : world_.swarm.turn_max;
   if (turn_max == Duration{}) return EndTurn();
   turn_ends_soon_ = true;

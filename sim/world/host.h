@@ -91,6 +91,8 @@ class Host final : private StorageEvents {
   void Resign();
   // Something of the workload's: `act` gets the program and the time.
   void Do(std::function<void(Program&, Instant)> act);
+  // The turn does not end between the inputs that `inputs` gives.
+  void InOneTurn(const std::function<void()>& inputs);
 
   void Calm();
 
@@ -122,6 +124,7 @@ class Host final : private StorageEvents {
   [[nodiscard]] std::uint64_t lives() const { return lives_; }
   // What the program that runs understands [U1].
   [[nodiscard]] const Levels& levels() const { return options_.levels; }
+  [[nodiscard]] bool RunsNewest() const { return options_.levels == Newest(); }
   [[nodiscard]] Levels announced_levels() const { return options_.announced_levels(); }
   // What this life of the process heard `peer` say about its disk, in so many words (N1).
   [[nodiscard]] PersistSeq HeardDurable(NodeId peer) const;
@@ -191,6 +194,7 @@ class Host final : private StorageEvents {
   bool needs_newest_ = false;  // program: an older one was refused by the disk
   std::vector<std::function<void(Program&)>> held_;  // inputs that came during a pause
   bool turn_ends_soon_ = false;
+  bool expects_more_inputs_ = false;
   Time armed_ = kEndOfTime;  // when the timer fires
   std::uint64_t timer_ = 0;  // its number; older ones are void
 };

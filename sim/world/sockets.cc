@@ -4,9 +4,18 @@
 #include <vector>
 
 #include "paxos/check.h"
+#include "paxos/codec/batch.h"
 #include "sim/faults/damage.h"
 
 namespace paxos::sim {
+
+void ClientSockets::OnBatch(SocketId socket, std::string_view batch) {
+  while (const auto item = paxos::detail::TakeFromBatch(batch)) OnBytes(socket, *item);
+}
+
+void ServerSockets::OnBatch(NodeId node, SocketId socket, std::string_view batch) {
+  while (const auto item = paxos::detail::TakeFromBatch(batch)) OnBytes(node, socket, *item);
+}
 
 Sockets::Sockets(EventQueue& queue, const Chance& chance, const SocketOptions& options,
                  ServerSockets& servers)
@@ -110,22 +119,40 @@ void Sockets::GiveUpLater(SocketId id) {
 // ---- bytes ----------------------------------------------------------------------------------
 
 void Sockets::SendToServer(SocketId socket, std::string bytes) {
-  Send(Direction::kToServer, socket, std::move(bytes));
+  Gather(Direction::kToServer, socket, std::move(bytes));
 }
 void Sockets::SendToClient(SocketId socket, std::string bytes) {
-  Send(Direction::kToClient, socket, std::move(bytes));
+  Gather(Direction::kToClient, socket, std::move(bytes));
 }
 
-void Sockets::Send(Direction direction, SocketId id, std::string bytes) {
+void Sockets::SendBatches(SocketId id) {
+  const auto found = sockets_.find(id);
+  if (found == sockets_.end()) return;
+  found->second.gathering[static_cast<std::size_t>(Direction::kToServer)].is_on = true;
+}
+
+void Sockets::Gather(Direction direction, SocketId id, std::string bytes) {
+  const auto found = sockets_.find(id);
+  if (found == sockets_.end() || !found->second.is_connected) return;
+  Gathering& own = found->second.gathering[static_cast<std::size_t>(direction)];
+  if (!own.is_on) return Send(direction, id, {.bytes = std::move(bytes)});
+  const bool is_first = !own.batch || own.event != queue_.events_run();
+  if (is_first) own.batch = std::make_shared<std::string>();
+  own.event = queue_.events_run();
+  paxos::detail::AppendToBatch([&bytes](std::string* out) { *out += bytes; }, own.batch.get());
+  if (is_first) Send(direction, id, {.batch = own.batch});
+}
+
+void Sockets::Send(Direction direction, SocketId id, Packet packet) {
   const auto found = sockets_.find(id);
   if (found == sockets_.end() || !found->second.is_connected) return;
   Socket& socket = found->second;
-  if (IsLost(id, socket.sent++, bytes)) return Break(id);
-  if (IsCut(socket)) return socket.stuck.emplace_back(direction, std::move(bytes)), void();
+  if (IsLost(id, socket.sent++, packet.batch ? *packet.batch : packet.bytes)) return Break(id);
+  if (IsCut(socket)) return socket.stuck.emplace_back(direction, std::move(packet)), void();
   Time& last = socket.last_arrival[static_cast<std::size_t>(direction)];
   last = std::max(queue_.now() + Latency(id, socket), last + Duration{1});
   queue_.At(last,
-            [this, direction, id, bytes = std::move(bytes)] { Arrive(direction, id, bytes); });
+            [this, direction, id, packet = std::move(packet)] { Arrive(direction, id, packet); });
 }
 
 bool Sockets::IsLost(SocketId id, std::uint64_t nth, std::string_view bytes) const {
@@ -142,16 +169,21 @@ bool Sockets::IsLost(SocketId id, std::uint64_t nth, std::string_view bytes) con
   return true;
 }
 
-void Sockets::Arrive(Direction direction, SocketId id, const std::string& bytes) {
+void Sockets::Arrive(Direction direction, SocketId id, const Packet& packet) {
   const auto found = sockets_.find(id);
   if (found == sockets_.end()) return;
   Socket& socket = found->second;
-  if (IsCut(socket)) return socket.stuck.emplace_back(direction, bytes), void();
+  if (IsCut(socket)) return socket.stuck.emplace_back(direction, packet), void();
   if (direction == Direction::kToClient) {
-    if (socket.events != nullptr) socket.events->OnBytes(id, bytes);
-    return;
+    if (socket.events == nullptr) return;
+    return packet.batch ? socket.events->OnBatch(id, *packet.batch)
+                        : socket.events->OnBytes(id, packet.bytes);
   }
-  if (servers_.IsUp(socket.node)) servers_.OnBytes(socket.node, id, bytes);
+  if (!servers_.IsUp(socket.node)) return;
+  if (!packet.batch) return servers_.OnBytes(socket.node, id, packet.bytes);
+  if (std::string_view rest = *packet.batch; paxos::detail::TakeFromBatch(rest) && !rest.empty())
+    socket.gathering[static_cast<std::size_t>(Direction::kToClient)].is_on = true;
+  servers_.OnBatch(socket.node, id, *packet.batch);
 }
 
 // ---- faults ---------------------------------------------------------------------------------
@@ -188,8 +220,8 @@ void Sockets::Mend(ClientId client, NodeId node) {
 
 // What got stuck goes on, and behind it the end of a connection that was closed.
 void Sockets::LetGo(SocketId id) {
-  for (auto& [direction, bytes] : std::exchange(sockets_[id].stuck, {})) {
-    Send(direction, id, std::move(bytes));
+  for (auto& [direction, packet] : std::exchange(sockets_[id].stuck, {})) {
+    Send(direction, id, std::move(packet));
   }
   const auto mended = sockets_.find(id);
   if (mended != sockets_.end() && mended->second.events == nullptr) EndWhenEmpty(id);

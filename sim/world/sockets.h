@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
@@ -46,6 +47,8 @@ class ClientSockets {
   virtual void OnBytes(SocketId socket, std::string_view bytes) = 0;
   // Or could not be connected.
   virtual void OnDisconnected(SocketId socket) = 0;
+  // Calls OnBytes for each item (paxos/codec/batch.h).
+  virtual void OnBatch(SocketId socket, std::string_view batch);
 };
 
 // The nodes' ends.
@@ -55,6 +58,8 @@ class ServerSockets {
   [[nodiscard]] virtual bool IsUp(NodeId node) const = 0;
   virtual void OnBytes(NodeId node, SocketId socket, std::string_view bytes) = 0;
   virtual void OnClosed(NodeId node, SocketId socket) = 0;
+  // Calls OnBytes for each item (paxos/codec/batch.h).
+  virtual void OnBatch(NodeId node, SocketId socket, std::string_view batch);
 };
 
 class Sockets {
@@ -66,6 +71,9 @@ class Sockets {
   SocketId Connect(ClientId from, NodeId to, ClientSockets& client);
   void SendToServer(SocketId socket, std::string bytes);
   void SendToClient(SocketId socket, std::string bytes);
+  // From here on, what the client sends during one event is one batch, which arrives or is lost as
+  // a whole. The server does the same once it has got a batch of several items.
+  void SendBatches(SocketId socket);
   // By the client; it hears no more of it. The node does, after what was sent before.
   void Close(SocketId socket);
 
@@ -87,6 +95,15 @@ class Sockets {
 
  private:
   enum class Direction : std::uint8_t { kToServer, kToClient };
+  struct Packet {
+    std::string bytes{};
+    std::shared_ptr<std::string> batch{};  // in place of `bytes`; it grows until its event ends
+  };
+  struct Gathering {
+    bool is_on = false;
+    std::uint64_t event = 0;
+    std::shared_ptr<std::string> batch{};
+  };
   struct Socket {
     ClientId client{};
     NodeId node{};
@@ -94,15 +111,17 @@ class Sockets {
     bool is_connected = false;
     std::uint64_t sent = 0;
     Time last_arrival[2] = {};
-    std::deque<std::pair<Direction, std::string>> stuck{};  // sent into a cut, or while it stalls
+    std::deque<std::pair<Direction, Packet>> stuck{};  // sent into a cut, or while it stalls
     bool is_stalled = false;
+    Gathering gathering[2] = {};
   };
   using Pair = std::pair<ClientId, NodeId>;
 
-  void Send(Direction direction, SocketId id, std::string bytes);
+  void Gather(Direction direction, SocketId id, std::string bytes);
+  void Send(Direction direction, SocketId id, Packet packet);
   [[nodiscard]] bool IsLost(SocketId id, std::uint64_t nth, std::string_view bytes) const;
   void Accept(SocketId id);
-  void Arrive(Direction direction, SocketId id, const std::string& bytes);
+  void Arrive(Direction direction, SocketId id, const Packet& packet);
   void EndWhenEmpty(SocketId id);
   void Break(SocketId id);
   void TellServer(SocketId id, NodeId node);

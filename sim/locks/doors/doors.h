@@ -32,6 +32,7 @@ class DoorWorld {
   [[nodiscard]] std::uint64_t beliefs() const { return judge_.beliefs(); }
   // What the probes have judged, in the order of kProbeKinds.
   [[nodiscard]] std::vector<std::uint64_t> judged() const;
+  [[nodiscard]] MarkSet& batch_marks() { return wires_.batch_marks(); }
 
  private:
   DoorWires wires_;

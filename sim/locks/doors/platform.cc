@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "sim/clients/batches.h"
 #include "sim/clients/workload_with_clients.h"
 
 namespace paxos::sim {
@@ -190,10 +191,11 @@ class SimPlatform::SimLink final : public lockservice::doors::ClusterLink,
   void Dial(const paxos::Connect& wish) {
     HangUp();
     link_ = wish.link;
-    const NodeId to{std::stoull(wish.endpoint.substr(1))};
-    platform_.dialed_.insert(to);
+    server_ = NodeId{std::stoull(wish.endpoint.substr(1))};
+    platform_.dialed_.insert(server_);
     platform_.FollowCuts();
-    socket_ = platform_.wires_.Dial(platform_.self_, to, std::bind_front(&SimLink::OnNews, this));
+    socket_ =
+        platform_.wires_.Dial(platform_.self_, server_, std::bind_front(&SimLink::OnNews, this));
   }
 
   void HangUp() {
@@ -204,6 +206,7 @@ class SimPlatform::SimLink final : public lockservice::doors::ClusterLink,
   void Send(const lockservice::Request& request) {
     if (!socket_) return;
     platform_.OnRequestLeaves(*this, request);
+    batches_.OnSent<lockservice::CallRequest>(request.id, request.body);
     platform_.wires_.cluster().sockets().SendToServer(*socket_, Encode(request));
   }
 
@@ -223,11 +226,15 @@ class SimPlatform::SimLink final : public lockservice::doors::ClusterLink,
     const auto& [due, bytes, is_up] = news;
     if (!is_up) HangUp();
     if (!is_up) return client_.OnDisconnected(platform_.Now(), link_);
-    if (!bytes) return client_.OnConnected(platform_.Now(), link_);
+    if (!bytes) {
+      batches_.OnConnected(*socket_, server_);
+      return client_.OnConnected(platform_.Now(), link_);
+    }
     const auto response =
         Decode<lockservice::Response>(*bytes, lockservice::VersionFor(lockservice::kClientLevel));
     PAXOS_CHECK("CODEC", response.has_value(), *bytes);
     platform_.judge_.OnGatewayAnswered(platform_.self_, *response);
+    batches_.OnAnswer(response->id, response->body);
     client_.OnResponse(platform_.Now(), link_, *response);
   }
 
@@ -235,6 +242,8 @@ class SimPlatform::SimLink final : public lockservice::doors::ClusterLink,
   lockservice::ClientEvents& events_;
   lockservice::Client client_;
   LinkId link_{};
+  NodeId server_{};
+  detail::ClientBatches batches_{platform_.wires_.cluster(), platform_.wires_.batch_marks()};
   std::optional<SocketId> socket_;
   std::deque<News> inbox_;
   Time held_until_{};

@@ -46,6 +46,10 @@ void DoorWires::HangUp(SocketId socket) {
   cluster_->sockets().Close(socket);
 }
 
+void DoorWires::OnBatch(SocketId socket, std::string_view batch) {
+  cluster_->host(links_.at(socket).from).InOneTurn([&] { ClientSockets::OnBatch(socket, batch); });
+}
+
 void DoorWires::Tell(SocketId socket, std::optional<std::string> bytes, bool is_up) {
   const Link& link = links_.at(socket);
   if (!link.on_news) return;

@@ -46,6 +46,7 @@ class DoorWires final : public ClientSockets, private Observer {
   SocketId Dial(NodeId from, NodeId to, OnNews on_news);
   void HangUp(SocketId socket);
   [[nodiscard]] bool IsOfGateway(SocketId socket) const { return links_.contains(socket); }
+  [[nodiscard]] MarkSet& batch_marks() { return batch_marks_; }
 
  private:
   struct Link {
@@ -59,12 +60,14 @@ class DoorWires final : public ClientSockets, private Observer {
   void OnBytes(SocketId socket, std::string_view bytes) override {
     Tell(socket, std::string(bytes), true);
   }
+  void OnBatch(SocketId socket, std::string_view batch) override;
   void OnDisconnected(SocketId socket) override { Tell(socket, std::nullopt, false); }
   void Tell(SocketId socket, std::optional<std::string> bytes, bool is_up);
 
   Cluster* cluster_ = nullptr;
   std::map<SocketId, Call> calls_;
   std::map<SocketId, Link> links_;
+  MarkSet batch_marks_;
   bool slows_next_leader_ = false;
 };
 

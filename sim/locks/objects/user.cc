@@ -28,11 +28,12 @@ void ObjectUser::Do(const lockservice::Operation& operation, Pending pending,
 
 // ---- what it does ---------------------------------------------------------------------------
 
-void ObjectUser::ActSoon() {
-  queue_.After(Exponential(random_.Next(), options_.think_mean), [this, life = life_] {
+void ObjectUser::ActSoon(int last_burst) {
+  queue_.After(Exponential(random_.Next(), last_burst * options_.think_mean), [this, life = life_] {
     if (life != life_ || is_winding_down_) return;
-    if (client_->IsRunning()) Act();
-    ActSoon();
+    const int burst = detail::DrawBurst(random_, options_.burst_max);
+    for (int i = 0; i < burst && client_->IsRunning(); ++i) Act();
+    ActSoon(burst);
   });
 }
 

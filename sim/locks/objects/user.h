@@ -59,7 +59,7 @@ class ObjectUser final : public ClientUser, public Believer {
     std::optional<LeaseUser::Asking> lease{};
   };
 
-  void ActSoon();
+  void ActSoon(int last_burst = 1);
   void Act();
   void Take(const lockservice::Take& take);
   void Give();

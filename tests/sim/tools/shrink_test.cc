@@ -118,6 +118,11 @@ TEST(CaseTest, IsReadAsItWasWritten) {
   EXPECT_EQ(*LoadCase(in), recipe);
 }
 
+TEST(CaseTest, ACaseOfAnEarlierReleaseHasNoBatches) {
+  std::istringstream in("workload locks\nseed 7\nnodes 0\nwithout loss\n");
+  EXPECT_EQ(ShortText(LoadCase(in)->allowed.Others()), "loss batches");
+}
+
 TEST(CaseTest, NoFaultsAtAllIsNotTheSameAsTheSeeds) {
   Recipe recipe;
   std::istringstream seeds(CaseText(recipe, {}));

@@ -27,6 +27,14 @@ class SocketsTest : public testing::Test, public ClientSockets, public ServerSoc
   [[nodiscard]] bool IsUp(NodeId) const override { return is_up_; }
   void OnBytes(NodeId, SocketId, std::string_view bytes) override { at_node_ += bytes; }
   void OnClosed(NodeId, SocketId) override { at_node_ += "closed "; }
+  void OnBatch(SocketId id, std::string_view batch) override {
+    ClientSockets::OnBatch(id, batch);
+    at_client_ += "|";
+  }
+  void OnBatch(NodeId node, SocketId id, std::string_view batch) override {
+    ServerSockets::OnBatch(node, id, batch);
+    at_node_ += "|";
+  }
 
   EventQueue queue_{1};
   Sockets sockets_;
@@ -44,6 +52,19 @@ TEST_F(SocketsTest, CarriesBytesBothWaysInOrder) {
   sockets_.SendToClient(id, "y");
   RunFor(seconds{1});
   EXPECT_EQ(at_client_, "connected xy");
+}
+
+TEST_F(SocketsTest, TheMessagesOfAnEventAreOneBatchAndAServerFollowsItsClient) {
+  const SocketId id = ConnectTo(1);
+  sockets_.SendBatches(id);
+  for (const std::string_view requests : {"a", "bcd", "e"}) {
+    for (const char each : requests) sockets_.SendToServer(id, std::string(1, each));
+    sockets_.SendToClient(id, "x");
+    sockets_.SendToClient(id, "y");
+    RunFor(seconds{1});
+  }
+  EXPECT_EQ(at_node_, "a|bcd|e|");
+  EXPECT_EQ(at_client_, "connected xyxyxy|");
 }
 
 TEST_F(SocketsTest, RefusesWhereNobodyListens) {
