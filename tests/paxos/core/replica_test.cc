@@ -555,6 +555,22 @@ TEST_F(ReplicaTest, R1_AFollowersReadsShareOnlyAQuestionThatHasNotLeft) {
             (std::vector<Done>{ReadReady{ReadId{1}, {}}, ReadReady{ReadId{2}, {}}}));
 }
 
+TEST_F(ReplicaTest, R1_AnotherUnsentMessageToTheLeaderConfirmsNoRead) {
+  HearLeader();
+  Read(1);
+  replica_.Receive(now_, Envelope{n1, n3, {}, AskReadIndex{}});  // which it refuses
+  EXPECT_EQ(SentTo<AskReadIndex>(n1, Read(2)).size(), 1U);
+}
+
+TEST_F(ReplicaTest, ReadsThatAreGivenUpTogetherLeaveTheirRoom) {
+  HearLeader();
+  for (std::uint64_t id = 1; id <= options_.reads_max; ++id) replica_.Read(now_, ReadId{id});
+  EXPECT_EQ(Tick(options_.election_timeout_max).done.size(), options_.reads_max);
+  HearLeader();
+  replica_.Read(now_, ReadId{1});
+  EXPECT_TRUE(Read(2).done.empty());
+}
+
 TEST_F(ReplicaTest, EachReadThatSharesAQuestionCountsAndIsRefusedWithIt) {
   HearLeader();
   for (std::uint64_t id = 2; id <= options_.reads_max + 1; ++id) replica_.Read(now_, ReadId{id});

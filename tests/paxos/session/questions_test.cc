@@ -45,6 +45,15 @@ TEST_F(QuestionsTest, TheQuestionOfAClientThatHasLeftDoesNotRun) {
   EXPECT_EQ(runs_, 1);
 }
 
+TEST_F(QuestionsTest, AClientThatLeavesDuringASliceGivesItsRoomBack) {
+  for (std::uint64_t client = 1; client <= 10; ++client) {
+    ASSERT_TRUE(Add(client, "a", 8 << 20));
+    questions_.BeginSlice();
+    questions_.Drop(ConnectionId{client});
+    EXPECT_EQ(FinishSlice(9), "");
+  }
+}
+
 TEST_F(QuestionsTest, ExpectedQuestionsLeaveRoomForTheKeepAlivesOfTheirConnection) {
   std::size_t count = 0;
   while (questions_.Expect(ConnectionId{1}, 0)) ++count;

@@ -24,7 +24,7 @@ TEST(SeenCallsTest, HasTheBytesOfAMapAfterEachChange) {
     if (random.Chance(1, 20))
       seen.FindOrAdd(model.begin()->first) = model.begin()->second = "later";
     if (random.Chance(3, 4)) continue;
-    const std::vector kept{low - 3 - random.Below(3), low - random.Below(3)};
+    const std::vector kept{low - 8, low - 7, low - 3 - random.Below(3), low - random.Below(3)};
     const std::size_t forgotten = std::erase_if(model, [&](const auto& call) {
       return call.first < low && call.second && std::ranges::count(kept, call.first) == 0;
     });
