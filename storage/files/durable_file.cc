@@ -14,10 +14,9 @@ constexpr std::size_t kBufferBytes = 256 * 1024;
 // Writing so many zeros takes about as long as syncing a file's new size.
 constexpr std::uint64_t kSmallSyncBytes = 64 * 1024;
 
-// Not const, so that they take no room in the program's file.
 std::string_view Zeros() {
-  alignas(File::kBlockBytes) static std::array<char, 1024 * 1024> zeros;
-  return {zeros.data(), zeros.size()};
+  static const std::string zeros(64 * 1024, '\0');
+  return zeros;
 }
 
 constexpr std::uint64_t RoundUpToBlock(std::uint64_t bytes) {
@@ -123,7 +122,7 @@ void DurableFile::ZeroAheadIfItPays() {
   const std::uint64_t next = RoundUpToBlock((end_ / zeroed_step_ + 1) * zeroed_step_);
   while (zeroed_ < next) {
     const std::string_view zeros = Zeros().substr(0, next - zeroed_);
-    WriteIntoZeros(zeroed_, zeros, {});
+    Write(zeroed_, zeros);
     zeroed_ += zeros.size();
   }
 }
