@@ -324,6 +324,10 @@ add_test(NAME CaseTest.N2_AnAttemptBeforeTheFirstHeartbeatCounts
   COMMAND paxsim run --seed 681000569 --workload ledger --noise 30 --without batches)
 set_tests_properties(CaseTest.N2_AnAttemptBeforeTheFirstHeartbeatCounts PROPERTIES LABELS process)
 
+# All peers refuse a node in doubt, and two refuse again when the slots exist.
+add_test(NAME CaseTest.N2_ANodeAsksAnewForSlotsThatDidNotExist COMMAND paxsim run --seed 771000000 --workload locks)
+set_tests_properties(CaseTest.N2_ANodeAsksAnewForSlotsThatDidNotExist PROPERTIES LABELS process)
+
 # A change that breaks a planted bug's patch mends it, so this is a test like any other.
 add_test(NAME MutantsTest.EveryPatchStillApplies
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run --check)

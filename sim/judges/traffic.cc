@@ -199,6 +199,11 @@ void Traffic::Say(const Envelope& envelope, const FetchChosen& fetch) {
   Process& process = processes_[envelope.from.value() - 1];
   PAXOS_CHECK("INV-23", fetch.first >= process.fetched, envelope, process.fetched);
   if (std::exchange(process.fetched, fetch.first) != fetch.first) process.fetches = Pace{};
+  // A node in doubt asks for whatever may exist, and all peers may refuse. When it hears that these
+  // slots do exist, it may ask each peer once more.
+  const bool has_end = fetch.last < Slot{std::uint64_t{1} << 61};
+  if (has_end && std::exchange(process.named_from, fetch.first) != fetch.first)
+    process.fetches = Pace{};
   if (process.fetches.said == 0) process.refusers.clear();
   const bool may_say =
       MaySay(envelope.from, process.refusers.size(), options_.retransmit_interval, process.fetches);

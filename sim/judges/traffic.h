@@ -71,6 +71,7 @@ class Traffic final : public Observer {
     Slot fetched{};
     Pace fetches{};               // from there on
     std::set<NodeId> refusers{};  // of these fetches
+    Slot named_from{};            // of the last fetch that had an end
     FetchSnapshot pulled{};
     Pace pulls{};  // of the same part
     Ballot led_in{};
