@@ -204,8 +204,9 @@ TEST_F(CuttingTest, F1_ACutOfManySmallSlotsEndsAtItsLastSlot) {
   storage_->Write(AcceptSlots(1, slot_, 1), ++seq_);
   WriteSlots(1);
   ASSERT_TRUE(Save());
+  const int before = files_.tables;
   storage_->NameSnapshot({events_.saved[0], Slot{4500}}, ++seq_);
-  ASSERT_TRUE(ComesTrue([&] { return files_.tables > 0; }));  // which follows the deletions
+  ASSERT_TRUE(ComesTrue([&] { return files_.tables > before; }));  // after the deletions
   const auto kept = storage_->ReadChosen(Slot{4501}, Slot{4502}, kMiB);
   ASSERT_TRUE(kept.has_value()) << kept.error().ToString();
   EXPECT_EQ(kept->size(), 2U);
