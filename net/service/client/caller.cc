@@ -1,11 +1,9 @@
 #include "net/service/client/caller.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "net/service/names.h"
-#include "net/tls/wanted_cluster.h"
 #include "paxos/session/call_view.h"
 
 namespace paxos::service {
@@ -19,25 +17,10 @@ constexpr Duration kClosingPatience = std::chrono::seconds{1};
 constexpr Duration kWithdrawalPatience = std::chrono::seconds{1};
 // Half of a leader's queue, and several times what it has in flight to the other servers.
 constexpr std::size_t kSentBytesMax = std::size_t{4} << 20;
-constexpr Duration kNoticeHolds = std::chrono::seconds{1};
-constexpr const char* kMayTakeEffect = ". The call may have taken effect, or may still do so";
-
-// The one place that reads the words of protocol.h, which are all that released servers send.
-// [X1] The session client reports a refusal only once no sending of a call can take effect.
-Status ReadServiceRefusal(const std::string& why) {
-  if (why.starts_with(kCallTookEffect))
-    return Status(ErrorCode::kInternal, why).WithReason(ErrorReason::kReplyTooLarge);
-  const Status refusal = Status(ErrorCode::kInvalidArgument, why).WithoutEffect();
-  return why == kUnknownQuestion ? refusal.WithReason(ErrorReason::kOldServers) : refusal;
-}
 
 std::optional<Duration> TimeoutOf(Duration limit) {
   constexpr Duration kCentury = std::chrono::hours{24 * 36525};
   return limit > kCentury ? std::nullopt : std::optional(std::max(limit, Duration{}));
-}
-
-std::string WithinText(Duration limit) {
-  return "no answer within " + std::to_string(limit / milliseconds{1}) + " ms";
 }
 
 }  // namespace
@@ -45,10 +28,6 @@ std::string WithinText(Duration limit) {
 Instant detail::DeadlineIn(Duration limit) {
   const std::optional<Duration> timeout = TimeoutOf(limit);
   return timeout ? net::Now() + *timeout : kNever;
-}
-
-Status detail::Cancelled(std::string message) {
-  return Status(ErrorCode::kTimeout, std::move(message)).WithReason(ErrorReason::kCancelled);
 }
 
 Result<std::unique_ptr<Caller>> Caller::Make(net::Runtime& runtime, const ClientOptions& options,
@@ -61,13 +40,8 @@ Result<std::unique_ptr<Caller>> Caller::Make(net::Runtime& runtime, const Client
                                    .seed = net::DrawFromSystem(),
                                    .backoff_max = std::chrono::milliseconds{200}};
   std::unique_ptr<Caller> caller(new Caller(runtime, options, calls));
-  caller->cluster_ = options.cluster.empty() ? cluster : ClusterIdOf(options.cluster);
-  if (options.tls.empty()) return caller;
-  auto tls = net::Tls::Load(options.tls);
-  if (!tls) return tls.error();
-  caller->tls_ = *std::move(tls);
-  const std::optional<net::Certified> identity = caller->tls_->identity();
-  if (identity && caller->cluster_ == ClusterId{}) caller->cluster_ = identity->cluster;
+  if (Status configured = caller->connection_.Configure(options, cluster); !configured.ok())
+    return configured;
   return caller;
 }
 
@@ -77,7 +51,10 @@ Caller::Caller(net::Runtime& runtime, const ClientOptions& options,
       options_(options),
       calls_(calls, {.payload_bytes_max = kRequestBytesMax,
                      .executed_refusal = kCallTookEffect,
-                     .sent_bytes_max = kSentBytesMax}) {
+                     .sent_bytes_max = kSentBytesMax}),
+      connection_(runtime, {std::bind_front(&Caller::OnAccepted, this),
+                            std::bind_front(&Caller::OnResponse, this),
+                            std::bind_front(&Caller::Lose, this)}) {
   runtime_.AddTurnHandler(*this);
 }
 
@@ -158,7 +135,7 @@ CallId Caller::AskForOutline(Callback<std::string> on_end) {
 CallId Caller::Send(Instant now, std::string inquiry, Kind kind, Duration limit,
                     Callback<std::string>&& on_end) {
   if (is_closed_) {
-    on_end(WithEffectOf(kind, ClientIsClosed()));
+    on_end(detail::WithEffectOf(kind, ClientIsClosed()));
     return {};
   }
   const CallId id = calls_.Ask(now, std::move(inquiry), TimeoutOf(limit));
@@ -203,13 +180,6 @@ Caller::Kind Caller::KindOf(const Inquiry& inquiry) {
   return is_change ? Kind::kChange : Kind::kQuestion;
 }
 
-// A change is asked for again and again, outside any session, and an earlier asking may have begun
-// it.
-Status Caller::WithEffectOf(Kind kind, const Status& failure) {
-  if (kind == Kind::kCall) return failure;
-  return kind == Kind::kQuestion ? failure.WithoutEffect() : failure.WithUnknownEffect();
-}
-
 Caller::Awaited& Caller::Await(CallId call, Callback<std::string>&& on_end, Kind kind,
                                Duration limit) {
   return awaited_
@@ -225,10 +195,10 @@ void Caller::Close(std::function<void()> then) {
              "the client was closed before the answer came. A call may still take effect")
           .WithReason(ErrorReason::kClientClosed);
   for (const auto& [id, awaited] : std::exchange(awaited_, {}))
-    awaited.on_end(WithEffectOf(awaited.kind, closed));
+    awaited.on_end(detail::WithEffectOf(awaited.kind, closed));
   for (auto& [when, delayed] : std::exchange(delayed_, {}))
-    delayed.on_end(WithEffectOf(KindOf(delayed.inquiry), closed));
-  if (!calls_.validity().IsOpen() || !IsConnected()) return then();
+    delayed.on_end(detail::WithEffectOf(KindOf(delayed.inquiry), closed));
+  if (!calls_.validity().IsOpen() || !connection_.is_connected()) return then();
   const auto on_end = [then = std::move(then)](const Result<std::string>& /*closed*/) { then(); };
   Await(calls_.Close(net::Now(), kClosingPatience), on_end, Kind::kCall, kClosingPatience);
 }
@@ -238,7 +208,8 @@ void Caller::Close(std::function<void()> then) {
 Instant Caller::OnTurn(Instant now) {
   answered_at_.reset();
   AskWhatIsDue(now);
-  calls_.AdvanceAndSend(now, [this](RequestId id, const auto& body) { SendRequest(id, body); });
+  calls_.AdvanceAndSend(now,
+                        [this](RequestId id, const auto& body) { connection_.Send(id, body); });
   const SessionClientOutput todo = calls_.TakeOutput();
   if (todo.disconnect) Disconnect();
   if (todo.connect) Connect(*todo.connect);
@@ -290,81 +261,9 @@ void Caller::Deliver(EndedCall& ended) {
     return on_end(std::move(question->payload));
   const auto* error = std::get_if<CallError>(&ended.end);
   if (error == nullptr) return on_end(std::string());
-  on_end(WithEffectOf(awaited.kind, Explain(*error, awaited)));
+  on_end(detail::WithEffectOf(awaited.kind,
+                              errors_.Explain(*error, awaited, connection_.is_connected())));
 }
-
-void Caller::NoteDelay(const SessionResponse& response) {
-  const auto found = awaited_.find(CallId(response.id.value()));
-  if (found == awaited_.end()) return;
-  Awaited& awaited = found->second;
-  const auto* retry = std::get_if<RetryReason>(&response.answer);
-  awaited.delay = Delay::kUnknown;
-  awaited.delay_told_on = link_;
-  if (std::holds_alternative<CallWaits>(response.answer)) awaited.delay = Delay::kWaits;
-  if (retry != nullptr && *retry == RetryReason::kWaitsUnwatched) awaited.delay = Delay::kWaits;
-  if (retry != nullptr && *retry == RetryReason::kOverloaded) awaited.delay = Delay::kOverloaded;
-}
-
-Status Caller::Explain(const CallError& error, const Awaited& awaited) const {
-  const std::string unsure = awaited.kind == Kind::kCall ? kMayTakeEffect : "";
-  switch (error.why) {
-    case CallFailure::kRefused:
-      return ReadServiceRefusal(error.message);
-    case CallFailure::kOverloaded:
-      return Status(ErrorCode::kOverloaded, error.message + ". Nothing was done: try again later")
-          .WithoutEffect();
-    case CallFailure::kTimedOut:
-    case CallFailure::kCancelled:
-      return ExplainWithdrawal(awaited);
-    case CallFailure::kUnreachable:
-      if (awaited.is_cancelled)
-        return detail::Cancelled("it was cancelled, but no server has confirmed that" + unsure);
-      return Status(ErrorCode::kTimeout, WithinText(awaited.limit) + WhyUnanswered(awaited))
-          .WithReason(ErrorReason::kNoAnswer);
-    default:
-      if (awaited.is_cancelled) return detail::Cancelled(error.message + unsure);
-      return {ErrorCode::kTimeout, error.message + unsure};
-  }
-}
-
-Status Caller::ExplainWithdrawal(const Awaited& awaited) const {
-  if (awaited.is_of_another_cluster) {
-    return {ErrorCode::kForeign,
-            "the client has met another cluster of the same name, and does not ask that one for "
-            "the change. It may go on in the first cluster"};
-  }
-  if (awaited.is_cancelled) return detail::Cancelled("it was cancelled in time").WithoutEffect();
-  const std::string cause = WhatIsSlow().empty() ? trouble_ : WhatIsSlow();
-  const std::string why = cause.empty() ? "" : " (" + cause + ")";
-  return Status(ErrorCode::kTimeout,
-                WithinText(awaited.limit) + why + ", so the call was withdrawn. It has no effect")
-      .WithReason(ErrorReason::kNoAnswer)
-      .WithoutEffect();
-}
-
-// What a server has said counts only while the client is still connected to that server.
-std::string Caller::WhyUnanswered(const Awaited& awaited) const {
-  const bool is_current = IsConnected() && awaited.delay_told_on == link_;
-  const bool goes_on = awaited.kind == Kind::kCall && !awaited.is_withdrawn_when_late;
-  if (is_current && goes_on && awaited.delay == Delay::kWaits) {
-    return ". The call was applied, and waits in the state machine for a late reply. It goes on "
-           "waiting until it gets one or the client is closed, but you will not be told of that "
-           "reply. Raise the time-out to wait longer";
-  }
-  const std::string unsure = awaited.kind == Kind::kCall ? kMayTakeEffect : "";
-  if (const std::string slow = WhatIsSlow(); !slow.empty()) return ". " + slow + unsure;
-  if (is_current && awaited.delay == Delay::kOverloaded)
-    return ". " + endpoint_ + " is overloaded, or its log is full: see its status" + unsure;
-  if (!has_connected_ && trouble_.find(net::detail::kNoSuchGroupWords) != std::string::npos)
-    return " (" + trouble_ + ")" + unsure;
-  return (trouble_.empty() ? "" : " (" + trouble_ + ")") +
-         (has_connected_ ? ". A majority of the servers must be up"
-                         : ". No server was reached: check that they run, and that these are their "
-                           "addresses for clients") +
-         unsure;
-}
-
-std::string Caller::WhatIsSlow() const { return net::Now() < slow_until_ ? slow_ : ""; }
 
 // ---- the connection -------------------------------------------------------------------------
 
@@ -372,56 +271,25 @@ void Caller::Connect(const paxos::Connect& wish) {
   link_ = wish.link;
   endpoint_ = wish.endpoint;
   Disconnect();
-  if (options_.near_port != nullptr && options_.near_port->IsOpenAt(endpoint_)) {
-    near_.emplace(runtime_, options_.near_port,
-                  detail::NearConnection::Events{[this] { OnAccepted(ServerKind::kChecksTies); },
-                                                 std::bind_front(&Caller::OnResponse, this),
-                                                 std::bind_front(&Caller::Lose, this)});
-    return;
-  }
-  // Files that cannot be used leave the old certificates in use.
-  if (tls_ != nullptr && tls_->HaveFilesChanged()) static_cast<void>(tls_->Reload());
-  net::DialOptions options{.connection = ClientConnectionOptions(), .tls = tls_};
-  options.connection.write_bytes_max =
-      std::numeric_limits<std::size_t>::max();  // calls are bounded
-  connection_.Open(endpoint_,
-                   {GreetingOf({.role = net::Role::kClient, .cluster = cluster_}), options});
+  errors_.OnConnecting(wish);
+  connection_.Open(endpoint_);
 }
 
 void Caller::Disconnect() {
   TieChanges();
   connection_.Close();
-  near_.reset();
-}
-
-bool Caller::IsConnected() const {
-  return near_ ? near_->is_connected() : connection_.is_connected();
-}
-
-Status Caller::OnConnected(net::Connection& connection, const net::Hello& theirs) {
-  if (theirs.levels.machine >= detail::kBatchesServiceLevel) connection.SendBatches();
-  cluster_ = theirs.cluster;
-  const bool is_older = theirs.levels.machine < detail::kTiesServiceLevel;
-  OnAccepted(is_older ? ServerKind::kOlder : ServerKind::kChecksTies);
-  return Status::Ok();
 }
 
 void Caller::OnAccepted(ServerKind server) {
-  has_connected_ = true;
+  errors_.OnConnected();
   members_report_.clear();
   is_instance_owed_ = server == ServerKind::kChecksTies;
   const bool has_changes = changes_instance_ != InstanceId{};
   if (is_instance_owed_ && (has_changes || has_held_questions()))
-    return SendRequest(kTieRequest, Question{Encode(paxos::detail::Ties{})});
+    return connection_.Send(kTieRequest, Question{Encode(paxos::detail::Ties{})});
   if (has_changes) EndChanges();  // [U1] no older server takes part in a cluster that has an id
   is_link_up_ = true;
   calls_.OnConnected(link_, server);
-}
-
-void Caller::SendRequest(RequestId id, const SessionRequestBody& body) {
-  if (near_) return near_->Send(id, body);
-  connection_.Send(FrameType::kClientRequest, 0,
-                   std::pair<RequestId, const SessionRequestBody&>(id, body));
 }
 
 void Caller::OnInstance(const SessionAnswer& notice) {
@@ -457,7 +325,7 @@ Status Caller::OnResponse(std::string_view payload) {
   if (!answered_at_) answered_at_ = net::Now();
   if (const auto answered = paxos::detail::ViewOfReply(payload);
       answered && answered->id != kTieRequest) {
-    trouble_.clear();
+    errors_.OnReply();
     calls_.OnReply(*answered_at_, link_, answered->id, answered->reply);
     return Status::Ok();
   }
@@ -473,30 +341,23 @@ Status Caller::OnResponse(std::string_view payload) {
       LearnServers();
     }
     if (const std::string* notice = paxos::detail::BusyNoticeIn(*response)) {
-      slow_ = endpoint_ + " says that " + *notice;
-      slow_until_ = net::Now() + kNoticeHolds;
+      errors_.OnBusy(*notice);
       calls_.OnBusy(net::Now(), link_);
     }
     return Status::Ok();
   }
   if (guide_ != nullptr && paxos::detail::AreOtherInstances(instance(), guide_->instance()) &&
-      guide_->IsConnected() && endpoint_ == home_)
+      guide_->connection_.is_connected() && endpoint_ == home_)
     return {ErrorCode::kForeign, "this read replica belongs to another cluster of the same name"};
-  const auto* not_leader = std::get_if<NotLeader>(&response->answer);
-  if (not_leader != nullptr && !not_leader->leader) trouble_ = endpoint_ + " knows no leader";
-  if (std::holds_alternative<CommandResult>(response->answer) ||
-      std::holds_alternative<CallWaits>(response->answer))
-    trouble_.clear();
-  NoteDelay(*response);
+  const auto awaited = awaited_.find(CallId(response->id.value()));
+  errors_.OnAnswer(response->answer, awaited == awaited_.end() ? nullptr : &awaited->second);
   calls_.OnAnswer(*answered_at_, link_, response->id, response->answer);
   return Status::Ok();
 }
 
 void Caller::Lose(const Status& why) {
-  const bool names_server = why.message().find(endpoint_) != std::string::npos;
-  trouble_ = names_server ? why.message() : endpoint_ + ": " + why.message();
+  errors_.OnLost(why);
   TieChanges();
-  near_.reset();
   calls_.OnDisconnected(net::Now(), link_);
 }
 

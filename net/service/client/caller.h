@@ -12,18 +12,17 @@
 #include <utility>
 
 #include "net/runtime.h"
-#include "net/server_connection.h"
-#include "net/service/client/near_port.h"
+#include "net/service/client/call_errors.h"
+#include "net/service/client/service_connection.h"
 #include "net/service/future.h"
 #include "net/service/options.h"
 #include "net/service/protocol.h"
-#include "net/tls/tls.h"
 #include "paxos/session/ascending_map.h"
 #include "paxos/session/client.h"
 
 namespace paxos::service {
 
-class Caller final : private net::TurnHandler, private net::detail::ServerConnectionEvents {
+class Caller final : private net::TurnHandler {
  public:
   // `runtime` must outlive it. `cluster`: the one to keep to; 0 leaves that to `options`.
   static Result<std::unique_ptr<Caller>> Make(net::Runtime& runtime, const ClientOptions& options,
@@ -66,26 +65,13 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   // In the callback of a page of events: the cluster whose positions it has; 0: one without an id.
   [[nodiscard]] InstanceId instance() const { return calls_.instance(); }
   // Why the last server was of no use; may be empty.
-  [[nodiscard]] const std::string& trouble() const { return trouble_; }
+  [[nodiscard]] const std::string& trouble() const { return errors_.trouble(); }
   [[nodiscard]] bool is_closed() const { return is_closed_; }
 
  private:
-  // Why a server that has heard a call has not answered it yet.
-  enum class Delay : std::uint8_t { kUnknown, kWaits, kOverloaded };
+  using Awaited = detail::AwaitedCall;
+  using Kind = Awaited::Kind;
 
-  enum class Kind : std::uint8_t { kQuestion, kCall, kChange };  // the last: of members or leader
-
-  struct Awaited {
-    Callback<std::string> on_end{};
-    Kind kind = Kind::kCall;
-    Delay delay = Delay::kUnknown;
-    LinkId delay_told_on{};
-    Duration limit{};
-    bool is_withdrawn_when_late = false;
-    bool is_cancelled = false;
-    bool is_of_another_cluster = false;
-    Instant give_up_at = kNever;  // if its withdrawal is not confirmed by then
-  };
   struct Held {
     Inquiry inquiry{};
     Instant deadline{};
@@ -99,7 +85,6 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   static Kind KindOf(const Inquiry& inquiry);
   CallId Send(Instant now, std::string inquiry, Kind kind, Duration limit,
               Callback<std::string>&& on_end);
-  static Status WithEffectOf(Kind kind, const Status& failure);
   void OpenSessionIfNone(Instant now);
   Awaited& Await(CallId call, Callback<std::string>&& on_end, Kind kind, Duration limit);
   void GiveUpBy(CallId call, Awaited& awaited, Instant when);
@@ -107,17 +92,9 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   void AskWhatIsDue(Instant now);
   void LearnServers();
   void Deliver(EndedCall& ended);
-  void NoteDelay(const SessionResponse& response);
-  [[nodiscard]] Status Explain(const CallError& error, const Awaited& awaited) const;
-  [[nodiscard]] Status ExplainWithdrawal(const Awaited& awaited) const;
-  [[nodiscard]] std::string WhyUnanswered(const Awaited& awaited) const;
-  // Empty unless the server has just said that it is busy.
-  [[nodiscard]] std::string WhatIsSlow() const;
   void Connect(const paxos::Connect& wish);
   void Disconnect();
-  [[nodiscard]] bool IsConnected() const;
   void OnAccepted(paxos::detail::ServerKind server);
-  void SendRequest(RequestId id, const SessionRequestBody& body);
   void OnInstance(const SessionAnswer& notice);
   void TieChanges();
   void EndChanges();
@@ -126,15 +103,9 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
 
   Instant OnTurn(Instant now) override;
   void OnResume(Instant now) override { calls_.OnResume(now); }
-  Status OnConnected(net::Connection& connection, const net::Hello& theirs) override;
-  void OnNotConnected(const Status& why) override { Lose(why); }
-  Status OnFrame(const Frame& frame) override { return OnResponse(frame.payload); }
-  void OnClosed(const Status& why) override { Lose(why); }
 
   net::Runtime& runtime_;
   const ClientOptions options_;
-  std::shared_ptr<net::Tls> tls_;
-  ClusterId cluster_{};
   SessionClient calls_;
   paxos::detail::AscendingMap<CallId, Awaited> awaited_;
   std::multimap<Instant, Delayed> delayed_;
@@ -143,12 +114,9 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   std::optional<Instant> answered_at_;  // the answers of a turn share one reading of the clocks
   bool is_closed_ = false;
   bool learns_servers_ = true;
-  bool has_connected_ = false;
   LinkId link_{};
   std::string endpoint_;
-  std::string trouble_;
-  std::string slow_;  // the last notice of a busy server
-  Instant slow_until_ = Instant::min();
+  detail::CallErrors errors_;
   std::string home_;
   const Caller* guide_ = nullptr;
   bool is_instance_owed_ = false;  // by this connection's server
@@ -163,8 +131,7 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   bool holds_questions_ = false;
   std::map<CallId, Held> held_;
   std::map<CallId, std::function<void()>> passed_;  // each with what cancels it at the reader
-  net::detail::ServerConnection connection_{runtime_, *this};
-  std::optional<detail::NearConnection> near_;  // in its place
+  detail::ServiceConnection connection_;
 };
 
 // What a call comes to that is made after Close.
@@ -173,7 +140,6 @@ Status ClientIsClosed();
 namespace detail {
 // kNever for a limit of more than a century.
 Instant DeadlineIn(Duration limit);
-Status Cancelled(std::string message);
 }  // namespace detail
 
 }  // namespace paxos::service

@@ -1,0 +1,70 @@
+#include "net/service/client/service_connection.h"
+
+#include <limits>
+#include <utility>
+
+#include "net/service/names.h"
+#include "net/service/protocol.h"
+
+namespace paxos::service::detail {
+
+using paxos::detail::ServerKind;
+
+Status ServiceConnection::Configure(const ClientOptions& options, ClusterId cluster) {
+  near_port_ = options.near_port;
+  cluster_ = options.cluster.empty() ? cluster : ClusterIdOf(options.cluster);
+  if (options.tls.empty()) return Status::Ok();
+  auto tls = net::Tls::Load(options.tls);
+  if (!tls) return tls.error();
+  tls_ = *std::move(tls);
+  const std::optional<net::Certified> identity = tls_->identity();
+  if (identity && cluster_ == ClusterId{}) cluster_ = identity->cluster;
+  return Status::Ok();
+}
+
+void ServiceConnection::Open(const std::string& endpoint) {
+  Close();
+  if (near_port_ != nullptr && near_port_->IsOpenAt(endpoint)) {
+    near_.emplace(runtime_, near_port_,
+                  NearConnection::Events{[this] { events_.on_connected(ServerKind::kChecksTies); },
+                                         events_.on_response,
+                                         std::bind_front(&ServiceConnection::OnClosed, this)});
+    return;
+  }
+  // Files that cannot be used leave the old certificates in use.
+  if (tls_ != nullptr && tls_->HaveFilesChanged()) static_cast<void>(tls_->Reload());
+  net::DialOptions options{.connection = ClientConnectionOptions(), .tls = tls_};
+  options.connection.write_bytes_max =
+      std::numeric_limits<std::size_t>::max();  // calls are bounded
+  socket_.Open(endpoint, {GreetingOf({.role = net::Role::kClient, .cluster = cluster_}), options});
+}
+
+void ServiceConnection::Close() {
+  socket_.Close();
+  near_.reset();
+}
+
+void ServiceConnection::Send(RequestId id, const SessionRequestBody& body) {
+  if (near_) return near_->Send(id, body);
+  socket_.Send(FrameType::kClientRequest, 0,
+               std::pair<RequestId, const SessionRequestBody&>(id, body));
+}
+
+bool ServiceConnection::is_connected() const {
+  return near_ ? near_->is_connected() : socket_.is_connected();
+}
+
+Status ServiceConnection::OnConnected(net::Connection& connection, const net::Hello& theirs) {
+  if (theirs.levels.machine >= kBatchesServiceLevel) connection.SendBatches();
+  cluster_ = theirs.cluster;
+  const bool is_older = theirs.levels.machine < kTiesServiceLevel;
+  events_.on_connected(is_older ? ServerKind::kOlder : ServerKind::kChecksTies);
+  return Status::Ok();
+}
+
+void ServiceConnection::OnClosed(const Status& why) {
+  near_.reset();
+  events_.on_lost(why);
+}
+
+}  // namespace paxos::service::detail

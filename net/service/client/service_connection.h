@@ -1,0 +1,58 @@
+// A client's connection to one server of a service at a time: a socket, or the near port if that
+// server is its own. Which server to try, and when, is for its owner to say.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "net/server_connection.h"
+#include "net/service/client/near_port.h"
+#include "net/service/options.h"
+#include "net/tls/tls.h"
+#include "paxos/session/client.h"
+
+namespace paxos::service::detail {
+
+class ServiceConnection final : private net::detail::ServerConnectionEvents {
+ public:
+  struct Events {
+    std::function<void(paxos::detail::ServerKind server)> on_connected{};
+    // An encoded SessionResponse. An error closes the connection.
+    std::function<Status(std::string_view response)> on_response{};
+    // Also if it was never made.
+    std::function<void(const Status& why)> on_lost{};
+  };
+
+  // `runtime` must outlive it.
+  ServiceConnection(net::Runtime& runtime, Events events)
+      : runtime_(runtime), events_(std::move(events)) {}
+  // Loads the certificates. `cluster` counts if `options` name none. If it is 0 too, the connection
+  // keeps to the cluster of its certificate, or else to the first one that it meets.
+  Status Configure(const ClientOptions& options, ClusterId cluster);
+
+  // Ends the last attempt, and begins one.
+  void Open(const std::string& endpoint);
+  // Without a word to the events.
+  void Close();
+  void Send(RequestId id, const SessionRequestBody& body);
+  [[nodiscard]] bool is_connected() const;
+
+ private:
+  Status OnConnected(net::Connection& connection, const net::Hello& theirs) override;
+  void OnNotConnected(const Status& why) override { OnClosed(why); }
+  Status OnFrame(const Frame& frame) override { return events_.on_response(frame.payload); }
+  void OnClosed(const Status& why) override;
+
+  net::Runtime& runtime_;
+  const Events events_;
+  std::shared_ptr<NearPort> near_port_;
+  std::shared_ptr<net::Tls> tls_;
+  ClusterId cluster_{};
+  net::detail::ServerConnection socket_{runtime_, *this};
+  std::optional<NearConnection> near_;  // in its place
+};
+
+}  // namespace paxos::service::detail
