@@ -6,11 +6,6 @@
 #include "paxos/members/read_replicas.h"
 
 namespace paxos::detail {
-namespace {
-
-constexpr Slot kBeyondAnyLog{std::uint64_t{1} << 61};
-
-}  // namespace
 
 void Fetcher::Stop() {
   catch_up_ = CatchUp{};

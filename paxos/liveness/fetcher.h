@@ -14,6 +14,9 @@
 
 namespace paxos::detail {
 
+// The end of a fetch that asks for whatever exists.
+inline constexpr Slot kBeyondAnyLog{std::uint64_t{1} << 61};
+
 class Fetcher {
  public:
   // `source` knows that every slot up to `target` is chosen.

@@ -32,7 +32,7 @@ void ClientBatches::OnCall(RequestId id, const CallKey& key) {
   if (!newest_ || newest_->sent_in != event || is_server_older_)
     newest_ = std::make_shared<Batch>(Batch{event, server_, 0, came_from});
   HitIf(came_from != newest_->first_came_from, BatchMark::kRegrouped);
-  HitIf(was_batched && is_server_older_, BatchMark::kOlderServer);
+  HitIf(was_batched && !call.waits && is_server_older_, BatchMark::kOlderServer);
   if (was_batched && !call.waits && call.batch->server != server_)
     HitOncePartlyDone(*call.batch, BatchMark::kFailedOver);
   call = {.key = key, .batch = newest_, .is_first = newest_->calls == 0};
@@ -42,7 +42,7 @@ void ClientBatches::OnCall(RequestId id, const CallKey& key) {
 void ClientBatches::OnCancel(const CancelCall& cancel) {
   const CallKey target{cancel.session, cancel.target};
   for (const auto& [id, call] : calls_)
-    HitIf(call.key == target && !call.is_first, BatchMark::kCancelled);
+    HitIf(call.key == target && !call.is_first && !call.waits, BatchMark::kCancelled);
 }
 
 void ClientBatches::AimAtServer(std::uint64_t one_in) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/liveness/fetcher.h"
 
 namespace paxos::sim {
 namespace {
@@ -201,7 +202,7 @@ void Traffic::Say(const Envelope& envelope, const FetchChosen& fetch) {
   if (std::exchange(process.fetched, fetch.first) != fetch.first) process.fetches = Pace{};
   // A node in doubt asks for whatever may exist, and all peers may refuse. When it hears that these
   // slots do exist, it may ask each peer once more.
-  const bool has_end = fetch.last < Slot{std::uint64_t{1} << 61};
+  const bool has_end = fetch.last < paxos::detail::kBeyondAnyLog;
   if (has_end && std::exchange(process.named_from, fetch.first) != fetch.first)
     process.fetches = Pace{};
   if (process.fetches.said == 0) process.refusers.clear();

@@ -4,6 +4,7 @@
 //  - After each turn, the server's pending requests are those that are owed an answer, each with
 //    the call that it asked for. So no request is forgotten, and none is kept after its answer.
 //  - Of several sendings of one call, only that on the newest connection must be answered [X1].
+//    One answer serves all sendings on that connection.
 #pragma once
 
 #include <cstdint>

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/session/call_view.h"
+
 namespace paxos::sim {
 namespace {
 
@@ -150,6 +152,8 @@ void MachineClient::OnMessage(const Line& from, const std::string& bytes) {
   batches_->OnAnswer(response.id, response.answer);
   if (awaited_ == CallId{response.id.value()} && SaysThatItWaits(response.answer))
     OnAwaitedEnded(CallAnswered{});
+  if (const auto view = paxos::detail::ViewOfReply(bytes))
+    return Turn([&](Instant now) { client_->OnReply(now, from.link, view->id, view->reply); });
   Turn([&](Instant now) { client_->OnAnswer(now, from.link, response.id, response.answer); });
 }
 

@@ -59,5 +59,19 @@ TEST_F(ClientBatchTest, LongCallsWaitUntilEarlierOnesAreAnsweredOrWaitAtTheServe
   EXPECT_EQ(Batch().size(), 2U);
 }
 
+TEST_F(ClientBatchTest, NeitherARefusalNorALostConnectionKeepsBytesCounted) {
+  client = SessionClient(Options(), {.sent_bytes_max = 10'000});
+  OpenSessionFor(kTtl);
+  for (int i = 0; i < 8; ++i) client.Call(now, std::string(5000, 'x'), WhenLate::kGoOn);
+  for (const SessionRequest& each : Batch()) client.OnAnswer(now, link, each.id, Refused{"no"});
+  const std::vector lost = Batch();
+  ASSERT_EQ(lost.size(), 2U);
+  Disconnect();
+  client.OnConnected(wish.value().link);
+  Batch();
+  for (const SessionRequest& each : lost) client.OnReply(now, wish->link, each.id, "done");
+  EXPECT_EQ(Batch().size(), 2U);
+}
+
 }  // namespace
 }  // namespace paxos::client_batch_test

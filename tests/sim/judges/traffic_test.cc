@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "paxos/liveness/fetcher.h"
 #include "sim/judges/violation.h"
 
 namespace paxos::sim::judges_traffic_test {
@@ -72,6 +73,16 @@ TEST_F(TrafficTest, AFetchIsRepeatedOncePerPeerThatRefusesIt) {
   Hear(ChosenRange{});
   Hear(ChosenRange{});
   EXPECT_EQ(Patience(FetchChosen{Slot{2}, Slot{9}}), unanswered);
+}
+
+TEST_F(TrafficTest, AnOpenFetchMayBeginAnewOnlyOnceWithAnEnd) {
+  const FetchChosen open{Slot{1}, paxos::detail::kBeyondAnyLog};
+  const FetchChosen bounded{Slot{1}, Slot{9}};
+  const auto at_once = Patience(open);
+  EXPECT_GT(at_once, 0);
+  EXPECT_EQ(Patience(bounded), at_once);
+  EXPECT_EQ(Patience(open), 0);
+  EXPECT_EQ(Patience(bounded), 0);
 }
 
 TEST_F(TrafficTest, APrepareIsNotRepeated) { EXPECT_EQ(Patience(Prepare{kBallot}), 1); }

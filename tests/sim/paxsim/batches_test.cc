@@ -12,7 +12,7 @@ namespace paxos::sim::paxsim_batches_test {
 // Runs short seeds with batches until the marks are hit.
 void ExpectMarks(const std::string& workload, std::vector<std::string> missing) {
   const Workloads& workloads = PaxsimWorkloads();
-  for (std::uint64_t seed = 1; seed <= 200 && !missing.empty(); ++seed) {
+  for (std::uint64_t seed = 1; seed <= 600 && !missing.empty(); ++seed) {
     const Recipe recipe{.workload = workload, .seed = seed, .noise = seconds{20}};
     if (!SwarmOf(recipe).classes.Has(FaultClass::kBatches)) continue;
     const SeedResult result = RunRecipe(workloads, recipe);
@@ -26,13 +26,16 @@ void ExpectMarks(const std::string& workload, std::vector<std::string> missing) 
 
 TEST(BatchesTest, AMachinesClientsMeetTroubleInTheMiddleOfABatch) {
   ExpectMarks("service", {"batch-answered", "batch-cancelled", "batch-overloaded", "batch-waits",
-                          "batch-sliced", "batch-regrouped", "batch-shared-read"});
+                          "batch-sliced", "batch-regrouped", "batch-shared-read",
+                          "batch-failed-over", "batch-older-server"});
 }
 
 TEST(BatchesTest, LockClientsSendBatches) {
   ExpectMarks("locks", {"lock-batch-answered", "lock-batch-cancelled", "lock-batch-waits"});
 }
 
-TEST(BatchesTest, GatewaysSendBatches) { ExpectMarks("doors", {"lock-batch-answered"}); }
+TEST(BatchesTest, GatewaysSendBatches) {
+  ExpectMarks("doors", {"lock-batch-answered", "lock-batch-regrouped"});
+}
 
 }  // namespace paxos::sim::paxsim_batches_test
