@@ -83,10 +83,24 @@ leveldb::Status DurableFile::Close() {
   return Outcome();
 }
 
+// Aligned by hand, since glibc reuses aligned allocations badly, and each table would grow the
+// heap.
+void DurableFile::Grow(std::size_t bytes) {
+  const std::size_t size = RoundUpToBlock(bytes);
+  std::size_t room = size + File::kBlockBytes;
+  std::vector<char> memory(room);
+  void* begin = memory.data();
+  const std::span blocks(static_cast<char*>(std::align(File::kBlockBytes, size, begin, room)),
+                         size);
+  std::ranges::copy(blocks_, blocks.begin());
+  blocks_ = blocks;
+  memory_ = std::move(memory);
+}
+
 void DurableFile::Gather(std::string_view bytes) {
   const std::size_t used = end_ % File::kBlockBytes + gathered_;
-  const std::size_t blocks = RoundUpToBlock(used + bytes.size()) / File::kBlockBytes;
-  if (blocks > blocks_.size()) blocks_.resize(blocks);
+  if (used + bytes.size() > blocks_.size())
+    Grow(std::max(used + bytes.size(), blocks_.size() * 3 / 2));
   std::memcpy(buffer() + used, bytes.data(), bytes.size());
   gathered_ += bytes.size();
 }

@@ -2,11 +2,11 @@
 
 #include <leveldb/env.h>
 
-#include <array>
 #include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -67,11 +67,8 @@ class DurableFile final : public leveldb::WritableFile {
   leveldb::Status Close() override;
 
  private:
-  struct alignas(File::kBlockBytes) Block {
-    std::array<char, File::kBlockBytes> bytes;
-  };
-
-  char* buffer() { return reinterpret_cast<char*>(blocks_.data()); }
+  char* buffer() { return blocks_.data(); }
+  void Grow(std::size_t bytes);
   void Gather(std::string_view bytes);
   void WriteOut();
   void Write(std::uint64_t offset, std::string_view bytes);
@@ -84,8 +81,9 @@ class DurableFile final : public leveldb::WritableFile {
   std::uint64_t synced_step_;
   DurableFiles& all_;
   // The file from the block that `end_` lies in, aligned so that a direct write needs no copy.
-  std::vector<Block> blocks_;
-  std::size_t gathered_ = 0;  // the bytes in there that follow `end_`
+  std::span<char> blocks_;
+  std::vector<char> memory_;  // of `blocks_`
+  std::size_t gathered_ = 0;  // the bytes of `blocks_` that follow `end_`
   std::uint64_t end_ = 0;     // of what is written out
   std::uint64_t synced_ = 0;
   std::uint64_t zeroed_ = 0;  // the file's size, if it is filled with zeros
