@@ -120,7 +120,8 @@ CallId SessionClient::Submit(Instant now, ClientCall&& call, std::optional<Durat
                                            std::to_string(service_.payload_bytes_max));
   }
   if (calls_.size() >= options_.calls_max)
-    return Fail(CallFailure::kOverloaded, "this client has too many calls pending");
+    return Fail(CallFailure::kOverloaded, "this client has too many calls pending: its limit is " +
+                                              std::to_string(options_.calls_max));
   return calls_.Enqueue(std::move(call), DeadlineAfter(now, timeout));
 }
 

@@ -93,7 +93,8 @@ Status CallErrors::ExplainWithdrawal(const AwaitedCall& awaited) const {
             "the client has met another cluster of the same name, and does not ask that one for "
             "the change. It may go on in the first cluster"};
   }
-  if (awaited.is_cancelled) return Cancelled("it was cancelled in time").WithoutEffect();
+  if (awaited.is_cancelled)
+    return Cancelled("it was cancelled in time, and has no effect").WithoutEffect();
   const std::string cause = WhatIsSlow().empty() ? trouble_ : WhatIsSlow();
   const std::string why = cause.empty() ? "" : " (" + cause + ")";
   return Status(ErrorCode::kTimeout,
@@ -115,6 +116,8 @@ std::string CallErrors::WhyUnanswered(const AwaitedCall& awaited, bool is_connec
   if (const std::string slow = WhatIsSlow(); !slow.empty()) return ". " + slow + unsure;
   if (is_current && awaited.delay == Delay::kOverloaded)
     return ". " + server_.endpoint + " is overloaded, or its log is full: see its status" + unsure;
+  if (is_connected && replied_at_ > net::Now() - std::min(kNoticeHolds, awaited.limit / 2))
+    return ". Other calls get their replies: keep fewer in flight, or raise the time-out" + unsure;
   if (!has_connected_ && trouble_.find(net::detail::kNoSuchGroupWords) != std::string::npos)
     return " (" + trouble_ + ")" + unsure;
   return (trouble_.empty() ? "" : " (" + trouble_ + ")") +

@@ -39,7 +39,10 @@ class CallErrors {
   void OnConnected() { has_connected_ = true; }
   void OnLost(const Status& why);
   void OnBusy(const std::string& notice);
-  void OnReply() { trouble_.clear(); }
+  void OnReply(Instant now) {
+    trouble_.clear();
+    replied_at_ = now;
+  }
   // `awaited` is the call that it answers, or null.
   void OnAnswer(const SessionAnswer& answer, AwaitedCall* awaited);
 
@@ -60,6 +63,7 @@ class CallErrors {
   Connect server_{};
   bool has_connected_ = false;
   std::string trouble_;
+  Instant replied_at_ = Instant::min();
   std::string slow_;  // the last notice of a busy server
   Instant slow_until_ = Instant::min();
 };

@@ -325,7 +325,7 @@ Status Caller::OnResponse(std::string_view payload) {
   if (!answered_at_) answered_at_ = net::Now();
   if (const auto answered = paxos::detail::ViewOfReply(payload);
       answered && answered->id != kTieRequest) {
-    errors_.OnReply();
+    errors_.OnReply(*answered_at_);
     calls_.OnReply(*answered_at_, link_, answered->id, answered->reply);
     return Status::Ok();
   }
