@@ -116,6 +116,12 @@ void Fetcher::On(const ReplicaView& view, Outbox& outbox, const SnapshotPart& me
   if (is_taken) Store(outbox, message);
 }
 
+void Fetcher::Wish(const ReplicaView& view, Outbox& outbox, NodeId to, const FetchSnapshot& wish) {
+  if (view.now < next_wish_) return;
+  next_wish_ = view.now + view.options.retransmit_interval;
+  outbox.Send(to, wish);
+}
+
 void Fetcher::OnEntries(const ReplicaView& view, std::span<const ChosenEntry> entries) {
   if (entries.empty() || entries.back().slot <= view.reached()) return pace_.OnCopy(view.now);
   std::uint64_t bytes = 0;

@@ -41,6 +41,9 @@ class Fetcher {
 
   void On(const ReplicaView& view, Outbox& outbox, NodeId from, const SnapshotOffer& message);
   void On(const ReplicaView& view, Outbox& outbox, const SnapshotPart& message);
+  // Answers an offer that is too old. Offers may come in bursts, and an old release answers a wish
+  // with the same offer, so wishes are paced.
+  void Wish(const ReplicaView& view, Outbox& outbox, NodeId to, const FetchSnapshot& wish);
   // Before the replica learns them.
   void OnEntries(const ReplicaView& view, std::span<const ChosenEntry> entries);
   // `peer` has sent slots that were missing.
@@ -75,7 +78,8 @@ class Fetcher {
   template <class Archive>
   friend void serialize(Archive& ar, Fetcher& f, unsigned /*version*/) {
     ar& Named("catch_up", f.catch_up_) & Named("pull", f.pull_) & Named("next_pull", f.next_pull_) &
-        Named("completing", f.completing_) & Named("heard", f.heard_) & Named("pace", f.pace_);
+        Named("completing", f.completing_) & Named("heard", f.heard_) & Named("pace", f.pace_) &
+        Named("next_wish", f.next_wish_);
   }
 
  private:
@@ -87,6 +91,7 @@ class Fetcher {
   SnapshotPull pull_;
   FetchPace pace_;
   Instant next_pull_{};  // after one that failed
+  Instant next_wish_{};
   Slot completing_{};
   std::set<NodeId> heard_;
 };

@@ -103,7 +103,8 @@ void Replica::Receive(Instant now, const Envelope& envelope) {
       [&](const FetchChosen& fetch) { log_.On(view(), outbox_, from, fetch); },
       [&](const SnapshotOffer& offer) {
         const auto wish = log_.WishInPlaceOf(view(), offer.snapshot);
-        wish ? outbox_.Send(from, *wish) : fetcher_.On(view(), outbox_, from, offer);
+        wish ? fetcher_.Wish(view(), outbox_, from, *wish)
+             : fetcher_.On(view(), outbox_, from, offer);
       },
       [&](const SnapshotPart& part) { fetcher_.On(view(), outbox_, part); },
       [&](const MemberList& list) { peers_.On(list); },

@@ -48,6 +48,9 @@ TEST_F(HealingTest, H1_WishesForALaterSnapshotThanItsHollowOne) {
   };
   EXPECT_FALSE(is_stored());
   Hear(n2, SnapshotOffer{of_peer});
+  EXPECT_FALSE(Sent<FetchSnapshot>(n2)) << "it has just wished";
+  now_ += options.retransmit_interval;
+  Hear(n2, SnapshotOffer{of_peer});
   EXPECT_TRUE(Sent<FetchSnapshot>(n2));
   of_peer.mark = S(4);
   EXPECT_FALSE(is_stored());
