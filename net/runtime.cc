@@ -1,15 +1,11 @@
 #include "net/runtime.h"
 
-#include <sys/timerfd.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <atomic>
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
-#include <cerrno>
 #include <csignal>
 #include <deque>
 #include <limits>
@@ -28,6 +24,7 @@
 #include "net/signals.h"
 #include "net/slices.h"
 #include "net/turn_watch.h"
+#include "net/wake_timer.h"
 #include "paxos/check.h"
 
 namespace paxos::net {
@@ -38,19 +35,6 @@ constexpr Duration kSlowTurn = std::chrono::milliseconds{200};
 // A hosted turn cannot ask Asio for more, and Asio takes at most 128 events from the kernel at a
 // time, the program's own among them. So from this many on, a crowd may still be waiting.
 constexpr std::size_t kHostedCrowd = 16;
-
-int OpenBootTimer() {
-  const int fd = ::timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
-  if (fd < 0) throw std::system_error(errno, std::system_category(), "timerfd_create");
-  return fd;
-}
-
-timespec ToTimespec(Duration span) {
-  // All zero would switch the timer off instead of firing at once.
-  const auto count = std::max<std::int64_t>(span.count(), 1);
-  constexpr std::int64_t kPerSecond = 1'000'000'000;
-  return {.tv_sec = count / kPerSecond, .tv_nsec = count % kPerSecond};
-}
 
 // Asio's exceptions are not the standard's, which the header promises.
 template <class Function>
@@ -104,18 +88,14 @@ struct Runtime::State {
         own_io(std::in_place, BOOST_ASIO_CONCURRENCY_HINT_1),
         io(*own_io),
         inbox(std::make_shared<Inbox>(io)),
-        descriptors(io, [] {}) {
-    WatchBootTimer();
-  }
+        descriptors(io, [] {}) {}
 
   State(boost::asio::io_context& host, const RuntimeOptions& limits)
       : options(limits),
         io(host),
         hosting(std::make_shared<Hosting>()),
         inbox(std::make_shared<Inbox>([turns = hosting] { turns->PostTurn(); })),
-        descriptors(io, [woken = inbox] { woken->Wake(); }) {
-    WatchBootTimer();
-  }
+        descriptors(io, [woken = inbox] { woken->Wake(); }) {}
 
   // Functions may own connections, which cancel timers, forget sockets and post when they go.
   ~State() {
@@ -125,10 +105,10 @@ struct Runtime::State {
     while (!timers.empty()) timers.extract(timers.begin());
     to_flush.clear();
     signals.reset();
+    wake_timer.reset();
     descriptors.Clear();
     if (own_io) own_io->shutdown();
     inbox->Clear();
-    ::close(boot_timer);
   }
 
   // For a call that may come between the turns of a hosted runtime.
@@ -136,7 +116,6 @@ struct Runtime::State {
     if (hosting != nullptr) inbox->Wake();
   }
 
-  void WatchBootTimer();
   void StartDeputy();
   void RunOnStandby(void (State::*step)());
   void RunErrands();
@@ -152,7 +131,6 @@ struct Runtime::State {
   void TellIfSlow();
   void FlushAll();
   void RunDueTimers(Instant now);
-  void Arm(Instant wakeup);
 
   struct Alarm {
     Timer* owner = nullptr;
@@ -178,9 +156,7 @@ struct Runtime::State {
   const std::shared_ptr<Hosting> hosting;
   const std::shared_ptr<Inbox> inbox;
   detail::Descriptors descriptors;
-  const int boot_timer = OpenBootTimer();  // Asio's timers do not count a suspend
-  detail::Descriptor boot_timer_wait;
-  Instant armed_for = kNever;
+  std::optional<detail::WakeTimer> wake_timer{std::in_place, io, [this] { WantTurn(); }};
   bool is_turn_due = false;  // without the timer
   std::optional<Signals> signals;
   struct Errand {
@@ -247,7 +223,8 @@ void Runtime::State::WaitAndRunTurn() {
 bool Runtime::State::PrepareToSleep() {
   descriptors.BeginWaits();
   inbox->GoToSleep();
-  return !is_turn_due && !descriptors.HasReady() && inbox->IsEmpty() && !stopped;
+  return !is_turn_due && !wake_timer->has_fired() && !descriptors.HasReady() && inbox->IsEmpty() &&
+         !stopped;
 }
 
 // Timers wait for nobody: they are looked at in each turn, however much the sockets have.
@@ -255,7 +232,7 @@ void Runtime::State::RunTurn() {
   const bool was_due = std::exchange(is_turn_due, false);
   const KernelClocks clocks = ReadKernelClocks();
   const Instant begin = TimeOf(clocks);
-  watch.Begin(begin, was_due ? Instant::min() : armed_for);
+  watch.Begin(begin, was_due ? Instant::min() : wake_timer->when());
   TellOfSuspend(clocks);
   ServeDescriptors();
   RunDueTimers(begin);
@@ -288,10 +265,12 @@ void Runtime::State::EndTurn() {
   for (TurnHandler* handler : handlers) wakeup = std::min(wakeup, handler->OnTurn(now));
   watch.EndPart(TurnPart::kHandlers, Now());
   FlushAll();
-  watch.EndPart(TurnPart::kFlushing, Now());
+  const Instant end = Now();
+  watch.EndPart(TurnPart::kFlushing, end);
   TellIfSlow();
   if (!timers.empty()) wakeup = std::min(wakeup, timers.begin()->first.first);
-  Arm(wakeup);
+  is_turn_due = wakeup <= end;
+  if (!is_turn_due) wake_timer->Set(wakeup);
 }
 
 // Whoever is told may send, and set timers.
@@ -375,12 +354,6 @@ void Runtime::Hosting::Run(void (State::*turn)()) {
 
 // ---- time -----------------------------------------------------------------------------------
 
-// Setting the timer clears it, so it is never read.
-void Runtime::State::WatchBootTimer() {
-  boot_timer_wait.WatchOrThrow(descriptors, boot_timer,
-                               [this](detail::Ready /*ready*/) { armed_for = kNever; });
-}
-
 // A function that sets its timer again to a time that has passed runs in the next turn.
 void Runtime::State::RunDueTimers(Instant now) {
   const std::uint64_t last_id = last_timer_id;
@@ -391,20 +364,6 @@ void Runtime::State::RunDueTimers(Instant now) {
     due.mapped().owner->id_ = 0;
     due.mapped().function();
   }
-}
-
-// Later is no reason for a system call: the timer fires early once and is set again then. So it
-// does on a long wait, since the kernel's clock is not this one (TimerSpan).
-void Runtime::State::Arm(Instant wakeup) {
-  if (wakeup >= armed_for) return;
-  const Instant now = Now();
-  is_turn_due = wakeup <= now;
-  if (is_turn_due) return;
-  const itimerspec when{.it_interval = {}, .it_value = ToTimespec(TimerSpan(wakeup - now))};
-  const int failed = ::timerfd_settime(boot_timer, 0, &when, nullptr);
-  PAXOS_CHECK("RUNTIME", failed == 0, errno);
-  armed_for = wakeup;
-  boot_timer_wait.Await(detail::Ready::kToRead);
 }
 
 Timer::Timer(Runtime& runtime) : state_(*runtime.state_) {}
