@@ -235,9 +235,8 @@ NodeStatus Shell::status() const {
   return status;
 }
 
-detail::ServerMetrics Shell::Measure() const {
+detail::ServerMetrics Shell::MeasureAt(const NodeStatus& current) const {
   const Instant now = net::Now();
-  const NodeStatus current = status();
   detail::NodeFacts facts{.cluster = options_.transport.cluster,
                           .name = current.health.name,
                           .verdict = current.verdict,

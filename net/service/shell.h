@@ -75,7 +75,7 @@ struct ShellOptions {
 
   // Internal. A Host's threads that write small files, and that look for hangs.
   storage::Worker* file_writer = nullptr;
-  storage::detail::ThreadPool* watchers = nullptr;
+  detail::HangWatcher* watchers = nullptr;
 };
 
 class Shell final : private NodeEvents, private net::TurnHandler {
@@ -124,7 +124,8 @@ class Shell final : private NodeEvents, private net::TurnHandler {
   [[nodiscard]] std::string NameOf(NodeId node) const { return report_->NameOf(node); }
 
   // ---- internal
-  [[nodiscard]] detail::ServerMetrics Measure() const;
+  [[nodiscard]] detail::ServerMetrics Measure() const { return MeasureAt(status()); }
+  [[nodiscard]] detail::ServerMetrics MeasureAt(const NodeStatus& current) const;
   [[nodiscard]] detail::NodeMeasures measures() const { return meters_->Read(); }
 
  private:

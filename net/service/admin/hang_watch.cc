@@ -11,23 +11,36 @@ constexpr int kLooksBetweenWarnings = 100;
 
 }  // namespace
 
-HangWatch::HangWatch(std::string worker, Log log, storage::detail::ThreadPool* pool)
-    : worker_(std::move(worker)), log_(std::move(log)), watcher_(pool, "q-watch") {
+HangWatcher::HangWatcher(std::function<void()> after_pass) : after_pass_(std::move(after_pass)) {
   LookLater();
+}
+
+void HangWatcher::LookLater() {
+  worker_.DoAfter(kBetweenLooksForHangs, [this] {
+    const std::lock_guard lock(mutex_);
+    for (HangWatch* watch : watches_) watch->Look();
+    after_pass_();
+    LookLater();
+  });
+}
+
+HangWatch::HangWatch(std::string worker, Log log, HangWatcher* watcher)
+    : worker_(std::move(worker)),
+      log_(std::move(log)),
+      own_watcher_(watcher == nullptr ? std::make_unique<HangWatcher>() : nullptr),
+      watcher_(watcher == nullptr ? *own_watcher_ : *watcher) {
+  const std::lock_guard lock(watcher_.mutex_);
+  watcher_.watches_.push_back(this);
+}
+
+HangWatch::~HangWatch() {
+  const std::lock_guard lock(watcher_.mutex_);
+  std::erase(watcher_.watches_, this);
 }
 
 std::string HangWatch::Complaint() const {
   const std::lock_guard lock(mutex_);
   return complaint_;
-}
-
-// All watches look at the same times, so a thread that they share wakes once for all.
-void HangWatch::LookLater() {
-  const auto soon = std::chrono::steady_clock::now() + 3 * kBetweenLooksForHangs / 2;
-  watcher_.DoAt(soon - soon.time_since_epoch() % kBetweenLooksForHangs, [this] {
-    Look();
-    LookLater();
-  });
 }
 
 void HangWatch::Look() {

@@ -5,13 +5,34 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include "net/service/log.h"
 #include "storage/worker.h"
 
 namespace paxos::service::detail {
+
+class HangWatch;
+
+// The thread that looks: at all its watches in one pass, ten times a second.
+class HangWatcher {
+ public:
+  // `after_pass` is called on that thread.
+  explicit HangWatcher(std::function<void()> after_pass = [] {});
+
+ private:
+  friend HangWatch;
+  void LookLater();
+
+  const std::function<void()> after_pass_;
+  std::mutex mutex_;  // held during a pass
+  std::vector<HangWatch*> watches_;
+  storage::Worker worker_{nullptr, "q-watch"};
+};
 
 class HangWatch {
  public:
@@ -21,9 +42,10 @@ class HangWatch {
     std::chrono::milliseconds patience{200};
   };
 
-  // It logs "`worker`'s `name` has been running for 300 ms", and the advice. `pool` is as for a
-  // storage::Worker.
-  HangWatch(std::string worker, Log log, storage::detail::ThreadPool* pool = nullptr);
+  // It logs "`worker`'s `name` has been running for 300 ms", and the advice. `watcher` must outlive
+  // it; null: it has its own.
+  HangWatch(std::string worker, Log log, HangWatcher* watcher = nullptr);
+  ~HangWatch();
   HangWatch(const HangWatch&) = delete;
   HangWatch& operator=(const HangWatch&) = delete;
 
@@ -41,7 +63,7 @@ class HangWatch {
   [[nodiscard]] std::string Complaint() const;
 
  private:
-  void LookLater();
+  friend HangWatcher;
   void Look();
 
   const std::string worker_;
@@ -57,7 +79,9 @@ class HangWatch {
   std::uint64_t seen_ = 0;  // of `begun_`
   std::int64_t looks_ = 0;  // that found the same work again
   int looks_until_warning_ = 0;
-  storage::Worker watcher_;
+
+  const std::unique_ptr<HangWatcher> own_watcher_;
+  HangWatcher& watcher_;
 };
 
 }  // namespace paxos::service::detail

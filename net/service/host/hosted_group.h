@@ -30,7 +30,7 @@ class HostedGroup {
   [[nodiscard]] const Ports& ports() const { return ports_; }
   [[nodiscard]] storage::Worker& machine_worker() { return machine_; }
   [[nodiscard]] storage::Worker& file_writer() { return file_writer_; }
-  [[nodiscard]] storage::detail::ThreadPool& watchers() { return threads_->watchers; }
+  [[nodiscard]] HangWatcher& watchers() { return threads_->watchers; }
   void Equip(ShellOptions& shell);
   void OnStarted(RunningServer& server);
   // Runs `end` once the machine's last slice is over. It gets a thread for itself, since it waits

@@ -32,9 +32,4 @@ LoopThreads::~LoopThreads() = default;
 
 boost::asio::io_context& LoopThreads::io() { return state_->io; }
 
-void HostThreads::WatchMachines() {
-  machines.MakeUpForLongWork();
-  watcher_.DoAfter(milliseconds{100}, [this] { WatchMachines(); });
-}
-
 }  // namespace paxos::service::detail

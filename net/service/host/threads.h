@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <memory>
 
+#include "net/service/admin/hang_watch.h"
 #include "net/service/host.h"
 #include "storage/worker.h"
 
@@ -30,9 +31,7 @@ struct HostThreads {
       : loops(options.loop_threads),
         machines(options.machine_threads, "q-machine"),
         disks(options.disk_threads, "q-log"),
-        background(options.background_threads, "q-background") {
-    WatchMachines();
-  }
+        background(options.background_threads, "q-background") {}
 
   LoopThreads loops;
   storage::detail::ThreadPool machines;
@@ -40,13 +39,8 @@ struct HostThreads {
   storage::detail::ThreadPool background;
   // For `witnessed` and `history`. Among the logs, those of 100 busy groups would take most syncs.
   storage::detail::ThreadPool small_files{1, "q-files"};
-  storage::detail::ThreadPool watchers{1, "q-watch"};
-
- private:
-  // So that groups with quick machines always find a thread.
-  void WatchMachines();
-
-  storage::Worker watcher_{&watchers};
+  // It also sees that groups with quick machines always find a thread.
+  HangWatcher watchers{[this] { machines.MakeUpForLongWork(); }};
 };
 
 }  // namespace paxos::service::detail

@@ -193,7 +193,7 @@ void RunningServer::Conclude(const Server::OnEnd& on_end) {
 
 void RunningServer::Publish() {
   NodeStatus status = server_->status();
-  ServerMetrics metrics = server_->shell().Measure();
+  ServerMetrics metrics = server_->shell().MeasureAt(status);
   const Instant soon = net::Now() + kBetweenStatuses;  // the groups of a host wake together
   publisher_->Set(soon - soon.time_since_epoch() % kBetweenStatuses, [this] { Publish(); });
   const MutexLock lock(mutex_);

@@ -35,7 +35,7 @@ Status detail::StatusOfException() {
 }
 
 WatchedMachine::WatchedMachine(std::unique_ptr<ServiceMachine> machine, Log log,
-                               storage::detail::ThreadPool* watchers)
+                               detail::HangWatcher* watchers)
     : machine_(std::move(machine)),
       log_(std::move(log)),
       hangs_("the state machine", log_, watchers) {

@@ -30,7 +30,7 @@ Status StatusOfException();
 class WatchedMachine final : public ServiceMachine {
  public:
   WatchedMachine(std::unique_ptr<ServiceMachine> machine, Log log,
-                 storage::detail::ThreadPool* watchers = nullptr);
+                 detail::HangWatcher* watchers = nullptr);
   ~WatchedMachine() override;
 
   // From any thread: which function has been running for too long, and what to do. Empty if none.
