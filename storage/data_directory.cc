@@ -160,6 +160,8 @@ Status OpenLog(const Wanted& wanted, LevelDbStorage::Parts* parts) {
   parts->env =
       std::make_unique<DurableEnv>(*parts->files, FileGrowth{wanted.options.log_step_bytes});
   parts->env->KeepFree(*kept);
+  if (wanted.options.table_files != nullptr)
+    parts->env->ReadTablesThrough(*wanted.options.table_files);
   auto log = LevelDbLog::Open(database, *parts->env, wanted.group, wanted.options);
   if (!log && wanted.options.heals && detail::IsDamage(log.error()) && parts->env->failure().ok()) {
     const Status mended = detail::MendDatabase(

@@ -10,8 +10,9 @@
 namespace paxos::storage {
 
 namespace detail {
+class TableFiles;
 class ThreadPool;
-}
+}  // namespace detail
 
 // The log has been checked up to slot `at`, and its chosen slots end with `of`.
 using CheckProgress = std::function<void(Slot at, Slot of)>;
@@ -53,6 +54,8 @@ struct StorageOptions {
   // snapshots and checks. Null: the storage has a thread of its own for that.
   detail::ThreadPool* log_pool = nullptr;
   detail::ThreadPool* background_pool = nullptr;
+  // Internal. The descriptors of tables, which they share too. Null: it has its own.
+  detail::TableFiles* table_files = nullptr;
 };
 
 }  // namespace paxos::storage

@@ -3,13 +3,13 @@
 #include <sys/resource.h>
 
 #include <algorithm>
-#include <bit>
 #include <csignal>
 #include <optional>
 #include <system_error>
 #include <utility>
 
 #include "net/loop.h"
+#include "net/service/host/budgets.h"
 #include "net/service/host/directory.h"
 #include "net/service/host/group_metrics.h"
 #include "net/service/host/groups.h"
@@ -17,19 +17,22 @@
 #include "net/service/names.h"
 #include "net/service/server/server.h"
 #include "net/shared_port.h"
+#include "storage/files/table_files.h"
 
 namespace paxos::service {
 namespace {
 
 constexpr Duration kBetweenSpreads = std::chrono::seconds{1};
-constexpr std::size_t kGroupBufferBytesMin = std::size_t{256} << 10;
 // Of kDescriptorsPerGroup: what a group may have at each port, however full that is. Its own
 // servers come to both.
 constexpr std::size_t kConnectionsPerGroup = 5;
 // At the port for servers, beyond those.
 constexpr std::size_t kFurtherPeers = 128;
+// For the tables of all groups' logs.
+constexpr std::size_t kTableDescriptors = 64;
 // The host's own, and some for the program.
-constexpr std::size_t kOtherDescriptors = 2 * net::detail::kNewcomersMax + kFurtherPeers + 128;
+constexpr std::size_t kOtherDescriptors =
+    2 * net::detail::kNewcomersMax + kFurtherPeers + kTableDescriptors + 128;
 
 Status CheckHostOptions(const HostOptions& options) {
   if (options.directory.empty())
@@ -191,13 +194,8 @@ class Host::Running {
     options.log = [log = options_.log, group](Severity severity, const std::string& line) {
       log(severity, group + ": " + line);
     };
-    const std::size_t share =
-        std::max(options_.write_buffers_bytes / options_.groups_max, kGroupBufferBytesMin);
-    storage::StorageOptions& disk = options.storage;
-    disk.write_buffer_bytes = std::min(disk.write_buffer_bytes, share);
-    disk.log_step_bytes = std::min<std::uint64_t>(disk.log_step_bytes, std::bit_floor(share / 4));
-    disk.free_bytes_min = options_.free_bytes_min;
-    options.tuning.replica.tail_bytes_max = std::min(options.tuning.replica.tail_bytes_max, share);
+    detail::FitToBudgets(options_, options);
+    options.storage.table_files = tables_.get();
     options.tuning.replica.aligns_heartbeats = true;
     return options;
   }
@@ -213,6 +211,8 @@ class Host::Running {
   const HostOptions options_;  // with a log and both addresses
   const MemberInfo self_;
   detail::HostDirectory directory_;
+  const std::unique_ptr<storage::detail::TableFiles> tables_ =
+      std::make_unique<storage::detail::TableFiles>(kTableDescriptors);
   const std::shared_ptr<detail::HostThreads> threads_;
   const std::shared_ptr<detail::HostGroups> groups_ = std::make_shared<detail::HostGroups>();
   net::detail::Loop loop_;  // for all below

@@ -70,10 +70,15 @@ struct HostOptions {
   // The host hands groups over until each host leads its share. Groups whose voters have different
   // priorities are left alone, and so are those with a voter that is down.
   bool spreads_leaders = true;
+
+  // Each group keeps about this divided by `groups_max` as its log, and at least 1 MiB. Four fifths
+  // of that bound its ReplicaOptions::snapshot_log_bytes, and the rest its covered_log_bytes. A log
+  // still grows as large as the group's snapshot.
+  std::uint64_t logs_bytes = std::uint64_t{10} << 30;
 };
 
-// The most file descriptors that a group needs, with its log's tables. An idle one has about 12.
-inline constexpr std::size_t kDescriptorsPerGroup = 96;
+// The most file descriptors that a group needs. An idle one has about 9.
+inline constexpr std::size_t kDescriptorsPerGroup = 32;
 
 // The threads, ports and directory that many groups share.
 class Host {

@@ -45,7 +45,8 @@ class DirectWriter {
 
   const std::string path_;
   int fd_;  // below 0: it has given up
-  const std::unique_ptr<Blocks> blocks_ = std::make_unique<Blocks>();
+  const std::unique_ptr<Blocks> blocks_{
+      new Blocks};  // not filled, so an idle log has little of it in memory
 };
 
 }  // namespace paxos::storage

@@ -1,10 +1,6 @@
 #include "storage/files/durable_env.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -67,30 +63,6 @@ class LogFile final : public leveldb::WritableFile {
  private:
   DurableFile file_;
   const std::atomic<bool>& hides_failed_syncs_;
-};
-
-class TableFile final : public leveldb::RandomAccessFile {
- public:
-  TableFile(std::string path, int fd) : path_(std::move(path)), fd_(fd) {}
-  ~TableFile() override { close(fd_); }
-
-  leveldb::Status Read(std::uint64_t offset, std::size_t count, leveldb::Slice* result,
-                       char* scratch) const override {
-    std::size_t done = 0;
-    ssize_t more = 1;
-    // A read that stops short of a bad sector names the error only when it goes on.
-    while (done < count && more != 0) {
-      more = pread(fd_, scratch + done, count - done, static_cast<off_t>(offset + done));
-      if (more < 0 && errno != EINTR) return ToLevelDb(SystemFailure("read", path_, errno));
-      if (more > 0) done += static_cast<std::size_t>(more);
-    }
-    *result = leveldb::Slice(scratch, done);
-    return leveldb::Status::OK();
-  }
-
- private:
-  std::string path_;
-  int fd_;
 };
 
 }  // namespace
@@ -201,11 +173,7 @@ leveldb::Status DurableEnv::NewSequentialFile(const std::string& path,
 
 leveldb::Status DurableEnv::NewRandomAccessFile(const std::string& path,
                                                 leveldb::RandomAccessFile** result) {
-  const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  *result = nullptr;
-  if (fd < 0) return ToLevelDb(SystemFailure("open", path, errno));
-  *result = new TableFile(path, fd);
-  return leveldb::Status::OK();
+  return tables_->Open(path, result);
 }
 
 // CURRENT names the MANIFEST that counts. The other file that is renamed is LevelDB's LOG, which

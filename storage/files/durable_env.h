@@ -11,6 +11,7 @@
 
 #include "storage/files/durable_file.h"
 #include "storage/files/file_system.h"
+#include "storage/files/table_files.h"
 
 namespace paxos::storage {
 
@@ -26,6 +27,9 @@ class DurableEnv final : public leveldb::EnvWrapper {
  public:
   // `files` must outlive the env.
   DurableEnv(FileSystem& files, const FileGrowth& log_growth);
+
+  // Before LevelDB is opened. `tables` must outlive the env.
+  void ReadTablesThrough(detail::TableFiles& tables) { tables_ = &tables; }
 
   // From now on no file is begun with less than this free on the disk, which is a failure like any
   // other. From any thread.
@@ -73,6 +77,7 @@ class DurableEnv final : public leveldb::EnvWrapper {
 
   FileSystem& files_;
   FileGrowth log_growth_;
+  detail::TableFiles* tables_ = &detail::TableFiles::Unbounded();
   DurableFiles written_;
   std::atomic<std::uint64_t> kept_free_{0};
   std::atomic<bool> hides_failed_syncs_{false};

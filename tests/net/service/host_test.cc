@@ -414,5 +414,14 @@ TEST_F(HostTest, AServiceMayOutliveItsHost) {
   EXPECT_EQ(At('a', "one").Call("add").get().error().code(), ErrorCode::kUnavailable);
 }
 
+TEST_F(HostTest, AGroupKeepsOnlyItsShareOfTheLogs) {
+  host_options_.logs_bytes = host_options_.groups_max << 20;
+  other_ = [](std::string_view) { return "done"; };
+  FoundGroup("one", "a");
+  for (int i = 0; i < 50; ++i) ASSERT_TRUE(At('a', "one").Call(std::string(100'000, 'x')).get());
+  EXPECT_TRUE(
+      Eventually([&] { return At('a', "one").AskForStatus().get()->log_bytes < 2'500'000; }));
+}
+
 }  // namespace
 }  // namespace paxos::service::host_test
