@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "paxos/core/log_state.h"
+#include "paxos/core/numbered_batch.h"
 #include "paxos/core/record.h"
 #include "paxos/result.h"
 #include "storage/log/keys.h"
@@ -26,13 +27,6 @@ namespace paxos::storage {
 namespace detail {
 class MergeGate;
 }
-
-// A batch and its number.
-struct NumberedBatch {
-  PersistSeq seq{};
-  std::vector<Record> records{};
-  std::optional<SnapshotNaming> naming{};  // in place of records
-};
 
 // The log of one group in a LevelDB database. Nothing here is repaired or created on the way:
 // what does not add up is kDamaged (N1). The owner may then have the database mended (mending.h).
