@@ -1,0 +1,26 @@
+// A run of several groups' logs on one machine's journal. The seed draws their batches, the order
+// of all syncs, new generations, databases that hang, crashes, and damage to the journal. The
+// groups run no protocol: each is judged against a DiskImage, by what paxos::Storage promises.
+//
+//  - [D1] A start finds every batch that was reported as durable, unless the group is refused [N1]
+//    or in doubt [N2]. A group whose database works gets all its reports.
+//  - [H1] Without damage no group is refused. One bad record in the middle raises no doubt, and
+//    refuses only its own groups.
+//  - Exactly the slots that are durably chosen can be read, each with its entry.
+//  - A database that hangs keeps only a bounded share of the journal.
+#pragma once
+
+#include <cstdint>
+
+namespace paxos::sim::detail {
+
+// Of groups at starts.
+struct JournalRunCounts {
+  int replayed = 0;
+  int refused = 0;
+  int in_doubt = 0;
+};
+
+void RunOnJournal(std::uint64_t seed, JournalRunCounts& counts);
+
+}  // namespace paxos::sim::detail
