@@ -4,6 +4,8 @@
 #include <set>
 #include <sstream>
 
+#include "storage/files/replace_file.h"
+
 namespace paxos::storage {
 namespace {
 
@@ -21,31 +23,20 @@ std::string WhatItIsFor(const std::string& directory, GenesisDigest digest) {
   return "other founders or another alpha (their digest is " + ShortText(digest) + ")";
 }
 
-// Complete under another name first, so that the file is never there in part.
-Status Replace(FileSystem& files, const std::string& path, const std::string& text) {
-  const std::string unfinished = path + ".new";
-  const Result<std::unique_ptr<File>> file = files.Create(unfinished);
-  if (!file) return file.error();
-  Status status = (*file)->WriteAt(0, text);
-  if (status.ok()) status = (*file)->Sync();
-  if (status.ok()) status = files.Rename(unfinished, path);
-  if (status.ok()) status = files.SyncDirectory(DirectoryOf(path));
-  return status;
-}
-
 }  // namespace
 
 std::string IdentityPath(const std::string& directory) { return directory + "/identity"; }
 
 Status WriteIdentity(FileSystem& files, const std::string& directory, const Identity& identity) {
-  return Replace(files, IdentityPath(directory), ToFileText(identity));
+  return detail::ReplaceFileOn(files, IdentityPath(directory), ToFileText(identity));
 }
 
 Status WriteMembers(FileSystem& files, const std::string& directory, const Genesis& genesis) {
-  return Replace(files, MembersPath(directory),
-                 TitleOf(genesis.digest()) + ShortText(genesis) +
-                     "\nThe cluster began with these. Its members are in the log: ask the running "
-                     "cluster to list or change them.\n");
+  return detail::ReplaceFileOn(
+      files, MembersPath(directory),
+      TitleOf(genesis.digest()) + ShortText(genesis) +
+          "\nThe cluster began with these. Its members are in the log: ask the running "
+          "cluster to list or change them.\n");
 }
 
 // The file begins like this: "genesis 6464849094\nmembers 1, 2, 3 with alpha 64\n".

@@ -16,8 +16,8 @@ namespace paxos::storage {
 namespace {
 
 // A draft that was left behind keeps its own mode, so that of its creation would not do.
-Status ReplaceByDraft(const std::string& path, std::string_view bytes, std::optional<mode_t> mode) {
-  FileSystem& files = FileSystem::Posix();
+Status ReplaceByDraft(FileSystem& files, const std::string& path, std::string_view bytes,
+                      std::optional<mode_t> mode) {
   const std::string draft = path + ".new";
   const auto file = files.Create(draft);
   if (!file) return file.error();
@@ -31,11 +31,15 @@ Status ReplaceByDraft(const std::string& path, std::string_view bytes, std::opti
 }  // namespace
 
 Status ReplaceFile(const std::string& path, std::string_view bytes) {
-  return ReplaceByDraft(path, bytes, std::nullopt);
+  return ReplaceByDraft(FileSystem::Posix(), path, bytes, std::nullopt);
 }
 
 Status ReplaceFile(const std::string& path, std::string_view bytes, mode_t mode) {
-  return ReplaceByDraft(path, bytes, mode);
+  return ReplaceByDraft(FileSystem::Posix(), path, bytes, mode);
+}
+
+Status detail::ReplaceFileOn(FileSystem& files, const std::string& path, std::string_view bytes) {
+  return ReplaceByDraft(files, path, bytes, std::nullopt);
 }
 
 std::future<Status> detail::BeginToReplaceFile(std::string path, std::string bytes,

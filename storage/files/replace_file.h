@@ -16,9 +16,11 @@ Status ReplaceFile(const std::string& path, std::string_view bytes);
 // The same with these permissions, which the file has before it has any bytes.
 Status ReplaceFile(const std::string& path, std::string_view bytes, mode_t mode);
 
+class FileSystem;
 class Worker;
 
 namespace detail {
+Status ReplaceFileOn(FileSystem& files, const std::string& path, std::string_view bytes);
 // ReplaceFile without waiting: on `worker`, or if that is null on a thread that nobody joins. So a
 // disk that hangs holds up only who waits for the result.
 std::future<Status> BeginToReplaceFile(std::string path, std::string bytes, Worker* worker);

@@ -299,4 +299,14 @@ Result<std::uint64_t> FindLogEnd(const std::string& path, LogKind kind) {
   }
 }
 
+std::optional<std::string_view> detail::TakeCounted(std::string_view& bytes) {
+  BinaryReader reader(bytes);
+  std::uint64_t length = 0;
+  reader.Read(length);
+  if (!reader.ok() || length > reader.remaining()) return std::nullopt;
+  const std::string_view rest = bytes.substr(bytes.size() - reader.remaining());
+  bytes = rest.substr(length);
+  return rest.substr(0, length);
+}
+
 }  // namespace paxos::storage

@@ -25,6 +25,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -56,6 +57,9 @@ class LogReader {
   End end_ = End::kClean;
   bool has_empty_file_ = false;  // before the first batch, where no sequence number shows a loss
 };
+
+// A string of LevelDB's: its length as a varint, and its bytes.
+std::optional<std::string_view> TakeCounted(std::string_view& bytes);
 
 // [N2] Whether a log file ends in a bad record: a torn write, or a synced record that has changed.
 // A write that stops at the end of a page, as that of a killed process does, is neither.

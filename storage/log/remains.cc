@@ -10,20 +10,6 @@
 #include "storage/seal.h"
 
 namespace paxos::storage::detail {
-namespace {
-
-// A string of LevelDB's: its length as a varint, and its bytes.
-std::optional<std::string_view> TakeCounted(std::string_view& bytes) {
-  BinaryReader reader(bytes);
-  std::uint64_t length = 0;
-  reader.Read(length);
-  if (!reader.ok() || length > reader.remaining()) return std::nullopt;
-  const std::string_view rest = bytes.substr(bytes.size() - reader.remaining());
-  bytes = rest.substr(length);
-  return rest.substr(0, length);
-}
-
-}  // namespace
 
 Status Remains::Open(const std::string& scratch) {
   if (mending_.running != nullptr) {
