@@ -89,6 +89,7 @@ void Serve(const std::vector<std::string>& words) {
   paxos::service::HostOptions options{.directory = words[1],
                                       .self = servers.at(std::stoul(words[0]) - 1)};
   options.groups_max = std::stoul(words[2]);
+  options.has_journal = true;
   options.log = [](paxos::service::Severity severity, const std::string& line) {
     if (severity == paxos::service::Severity::kError) paxos::service::LogToStderr(severity, line);
   };

@@ -9,6 +9,7 @@
 #include "storage/anchor.h"
 #include "storage/files/directory_lock.h"
 #include "storage/files/disk_space.h"
+#include "storage/journal/replay.h"
 #include "storage/log/leveldb_log.h"
 #include "storage/log/log_end.h"
 #include "storage/making.h"
@@ -183,6 +184,9 @@ Status OpenLog(const Wanted& wanted, LevelDbStorage::Parts* parts) {
 Status OpenParts(const Wanted& wanted, LevelDbStorage::Parts* parts) {
   if (Status s = OpenIdentity(wanted, parts); !s.ok()) return s;
   if (Status s = CheckVerdict(parts->directory); !s.ok()) return s;
+  const bool is_on_journal = parts->identity.journal_share != 0;
+  if (is_on_journal && wanted.options.journal_share == nullptr)
+    return detail::RefusalWithoutJournal();
   auto anchor = AnchorFile::Open(*parts->files, AnchorPath(parts->directory));
   if (!anchor) return LostIfNotFound(anchor.error());
   parts->anchor = *std::move(anchor);
@@ -197,7 +201,9 @@ Status OpenParts(const Wanted& wanted, LevelDbStorage::Parts* parts) {
   Status snapshot = parts->snapshots->Check(parts->log->base().naming.snapshot);
   if (!snapshot.ok() && !(wanted.options.heals && detail::IsDamage(snapshot))) return snapshot;
   parts->lacks_snapshot = !snapshot.ok();
-  return CheckAgainstAnchor(parts->anchor->newest(), parts->log->summary(), parts->log->seal());
+  const Status whole =
+      CheckAgainstAnchor(parts->anchor->newest(), parts->log->summary(), parts->log->seal());
+  return whole.ok() && is_on_journal ? ReplayShare(*wanted.options.journal_share, *parts) : whole;
 }
 
 Result<std::unique_ptr<LevelDbStorage>> OpenAsWanted(const std::string& directory,

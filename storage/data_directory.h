@@ -51,6 +51,7 @@ Status InitDirectory(const std::string& directory, const Identity& identity, Gro
 //                 founders or another alpha than `genesis`
 //   kInvalidArgument  `genesis` makes no sense, or does not list `node`, whose disk is no joiner's
 //   kDamaged      something is missing or wrong, or the log ends before what the anchor remembers
+//   kConflict     a host's journal has the end of its log
 //   kUnavailable  in use by another process
 //   kNotPermitted another user's, or a file in it is
 //   kIo           the system refused, or too little space is free

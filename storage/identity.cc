@@ -39,14 +39,21 @@ std::uint64_t ToNumber(std::string_view digits) {
 
 std::string WithoutChecksum(const Identity& identity) {
   const bool has_lease = identity.read_lease > Duration{};
-  const std::string text =
-      std::string(kTitle) +
-      std::to_string(std::max(has_lease ? kReadLeaseFormat : 0, identity.format)) + "\ncluster " +
-      ShortText(identity.cluster) + "\nnode " + ShortText(identity.node) + "\nname " +
-      identity.name + "\ngenesis " + ShortText(identity.genesis) + "\n";
-  if (!has_lease) return text;
-  return text + "read lease " + std::to_string(identity.read_lease.count()) +
-         "\notherwise format " + std::to_string(identity.format) + "\n";
+  const bool has_share = identity.journal_share != 0;
+  std::string text = std::string(kTitle) +
+                     std::to_string(std::max({has_lease ? kReadLeaseFormat : 0,
+                                              has_share ? kInstanceFormat : 0, identity.format})) +
+                     "\ncluster " + ShortText(identity.cluster) + "\nnode " +
+                     ShortText(identity.node) + "\nname " + identity.name + "\ngenesis " +
+                     ShortText(identity.genesis) + "\n";
+  const std::string format = std::to_string(identity.format) + "\n";
+  if (has_lease)
+    text += "read lease " + std::to_string(identity.read_lease.count()) + "\notherwise format " +
+            format;
+  if (has_share)
+    text +=
+        "journal share " + std::to_string(identity.journal_share) + "\nwithout it format " + format;
+  return text;
 }
 
 // The two lines that format 4 has more.
@@ -62,6 +69,15 @@ Status TakeReadLease(std::string_view* text, Identity* identity) {
   if (format == 0 || format == kReadLeaseFormat || format > kNewestFormat)
     return {ErrorCode::kDamaged, "no such format besides the read lease"};
   identity->read_lease = Duration{static_cast<std::int64_t>(nanoseconds)};
+  identity->format = static_cast<std::uint32_t>(format);
+  return Status::Ok();
+}
+
+Status TakeJournalShare(std::string_view* text, Identity* identity) {
+  identity->journal_share = ToNumber(TakeLine("journal share ", text).value_or(""));
+  const std::uint64_t format = ToNumber(TakeLine("without it format ", text).value_or(""));
+  if (format == 0 || format == kReadLeaseFormat || format > kNewestFormat)
+    return {ErrorCode::kDamaged, "no such format besides the journal"};
   identity->format = static_cast<std::uint32_t>(format);
   return Status::Ok();
 }
@@ -111,6 +127,9 @@ Result<Identity> ParseIdentity(std::string_view text) {
                     GenesisDigest{ToNumber(*genesis)}, static_cast<std::uint32_t>(number)};
   if (number == kReadLeaseFormat || rest.starts_with("read lease ")) {
     if (Status taken = TakeReadLease(&rest, &identity); !taken.ok()) return taken;
+  }
+  if (rest.starts_with("journal share ")) {
+    if (Status taken = TakeJournalShare(&rest, &identity); !taken.ok()) return taken;
   }
   if (ToFileText(identity) != text) return Status(ErrorCode::kDamaged, "not as it is written");
   return identity;

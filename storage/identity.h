@@ -15,6 +15,12 @@
 //   otherwise format 3         which it is again once the lease is stored as 0
 //
 // A later format keeps its number in the first line, and has these two lines while it has a lease.
+//
+// While a host's journal has the end of its log, a directory is of format 6 at least, and two lines
+// precede the checksum:
+//
+//   journal share 5120937745   which of the journal's shares is its own
+//   without it format 5
 #pragma once
 
 #include <cstdint>
@@ -45,6 +51,7 @@ struct Identity {
   GenesisDigest genesis{};   // of the founders and the window that it was made for; 0: not known
   std::uint32_t format = 1;  // it only grows
   Duration read_lease{};     // DurableState's
+  std::uint64_t journal_share = 0;  // 0: the directory has its whole log
   friend bool operator==(const Identity&, const Identity&) = default;
 };
 

@@ -4,12 +4,15 @@
 #include <chrono>
 #include <cstddef>
 #include <exception>
+#include <span>
 #include <utility>
 
 #include "paxos/check.h"
 #include "paxos/levels.h"
 #include "storage/adoption.h"
 #include "storage/files/replace_file.h"
+#include "storage/journal/attachment.h"
+#include "storage/journal/replay.h"
 #include "storage/verdict.h"
 
 namespace paxos::storage {
@@ -48,7 +51,7 @@ std::uint32_t FormatFor(const Entry& entry) {
   return members ? FormatAt({.core = paxos::detail::LevelFor(*members)}) : 1;
 }
 
-std::uint32_t FormatFor(const std::vector<NumberedBatch>& group) {
+std::uint32_t FormatFor(std::span<const NumberedBatch> group) {
   std::uint32_t format = 1;
   for (const NumberedBatch& batch : group) {
     if (batch.naming) format = std::max(format, FormatAt(batch.naming->snapshot.position.levels));
@@ -118,8 +121,38 @@ LevelDbStorage::~LevelDbStorage() {
     check_.CheckFiles();
     CheckSmallFiles();
   }
-  const std::lock_guard lock(ending_mutex_);
+  std::unique_lock lock(ending_mutex_);
   is_ending_ = true;
+  lock.unlock();
+  if (attachment_) Detach();
+}
+
+Status LevelDbStorage::AttachTo(detail::Journal& journal, std::uint64_t share) {
+  attachment_ = std::make_unique<detail::Attachment>(
+      journal, detail::ShareId{share},
+      detail::Attachment::Owner{*parts_.log, persister_, announcer_, on_sync_}, recovered_.value(),
+      PartBytes(options_));
+  if (Status begun = attachment_->Begin(parts_.identity.cluster, parts_.identity.node); !begun.ok())
+    return begun;
+  const std::lock_guard lock(format_mutex_);
+  parts_.identity.journal_share = share;
+  return RewriteIdentity(std::max(format_, parts_.identity.format), read_lease_);
+}
+
+void LevelDbStorage::Detach() {
+  attachment_->End([this](const detail::JournalShare& share) {
+    if (!Exists(parts_.directory + "/db").value_or(false))
+      return Status(ErrorCode::kNotFound, "it has been emptied or unmounted");
+    const std::lock_guard lock(format_mutex_);
+    parts_.identity.format = std::max(format_, parts_.identity.format);
+    parts_.identity.read_lease = read_lease_;
+    return FreeFromJournal(share, parts_);
+  });
+}
+
+detail::PutFile LevelDbStorage::journaled_files() {
+  if (!attachment_) return nullptr;
+  return std::bind_front(&detail::Attachment::PutFile, attachment_.get());
 }
 
 void LevelDbStorage::Start(StorageEvents& events) {
@@ -149,7 +182,9 @@ Result<DurableState> LevelDbStorage::Recover() {
 
 Result<std::vector<ChosenEntry>> LevelDbStorage::ReadChosen(Slot first, Slot last,
                                                             std::size_t bytes_max) {
-  Result<std::vector<ChosenEntry>> chosen = parts_.log->ReadChosen(first, last, bytes_max);
+  Result<std::vector<ChosenEntry>> chosen = attachment_
+                                                ? attachment_->ReadChosen(first, last, bytes_max)
+                                                : parts_.log->ReadChosen(first, last, bytes_max);
   OnRead();
   return chosen;
 }
@@ -162,7 +197,9 @@ void LevelDbStorage::HandOver(NumberedBatch batch) {
   PAXOS_CHECK("STORAGE", announcer_.listening());
   PAXOS_CHECK("D1", batch.seq == handed_over_.next(), batch.seq, handed_over_);
   handed_over_ = batch.seq;
-  persister_.Add(std::move(batch));
+  if (!attachment_) return persister_.Add(std::move(batch));
+  const bool needs_mark = FormatFor(std::span(&batch, 1)) > 1;  // [U1] which only WriteGroup sets
+  attachment_->Add(std::move(batch), needs_mark);
 }
 
 // ---- snapshots ----------------------------------------------------------------------------------
@@ -414,6 +451,7 @@ Status LevelDbStorage::Commit(const std::vector<NumberedBatch>& group) {
   }
   const Status status = WriteGroup(group, bytes);
   if (!status.ok()) return space_.Explain(status.Annotate(NameOfGroup(group)));
+  if (attachment_) attachment_->OnFlushed(group.back().seq);
   announcer_.Durable(group.back().seq);
   if (has_naming)
     worker_.Do([this, named = group.front().naming->snapshot] { RemoveCovered(named); });
@@ -455,18 +493,18 @@ Status LevelDbStorage::Tidy() {
   const std::string anchor = parts_.directory + "/anchor";
   if (is_anchor_check_due_.exchange(false) && parts_.anchor->IsLostAt(anchor))
     TellOfRepair("anchor", parts_.anchor->WriteAnew(*parts_.files, anchor));
-  const Status remembered = RememberInAnchor();
+  const Status remembered = parts_.RememberInAnchor();
   return remembered.ok() ? space_.Explain(space_.CheckWriting()) : remembered;
 }
 
-Status LevelDbStorage::RememberInAnchor() {
-  const LogSummary& summary = parts_.log->summary();
-  return parts_.anchor
-      ->Remember({.cluster = parts_.identity.cluster,
-                  .node = parts_.identity.node,
+Status LevelDbStorage::Parts::RememberInAnchor() const {
+  const LogSummary& summary = log->summary();
+  return anchor
+      ->Remember({.cluster = identity.cluster,
+                  .node = identity.node,
                   .promised = summary.promised,
                   .persisted = summary.persisted,
-                  .meta = parts_.log->seal()})
+                  .meta = log->seal()})
       .Annotate("write the anchor");
 }
 

@@ -17,6 +17,7 @@
 #include "storage/files/disk_space.h"
 #include "storage/files/durable_env.h"
 #include "storage/files/file_system.h"
+#include "storage/files/replace_file.h"
 #include "storage/identity.h"
 #include "storage/log/announcer.h"
 #include "storage/log/leveldb_log.h"
@@ -29,6 +30,8 @@
 namespace paxos::storage {
 
 namespace detail {
+class Attachment;
+class Journal;
 inline std::string DoubtPath(const std::string& directory) { return directory + "/doubt"; }
 inline std::string DiffersPath(const std::string& directory) { return directory + "/differs"; }
 }  // namespace detail
@@ -53,6 +56,8 @@ class LevelDbStorage final : public Storage {
     bool was_mended = false;
     bool lacks_snapshot = false;  // that its log names
     bool is_in_doubt = false;
+
+    Status RememberInAnchor() const;
   };
 
   LevelDbStorage(Parts parts, const StorageOptions& options, Post post);
@@ -73,6 +78,12 @@ class LevelDbStorage final : public Storage {
   // The background check puts this small file of the directory back as it is now, if it changes or
   // goes. Nothing happens if it cannot be read.
   void KeepFile(const std::string& name);
+
+  // Internal. Small batches go through `journal`, which must outlive the storage. Before Recover.
+  // `share` is random, and not 0.
+  Status AttachTo(detail::Journal& journal, std::uint64_t share);
+  // Internal. Null without a journal.
+  [[nodiscard]] detail::PutFile journaled_files();
 
   Status Adopt(const Genesis& genesis) override;
   Result<DurableState> Recover() override;
@@ -99,6 +110,8 @@ class LevelDbStorage final : public Storage {
 
   // As it was opened, with the members that it has adopted.
   const Identity& identity() const { return parts_.identity; }
+  // [H1] Whether the opening has repaired the database.
+  [[nodiscard]] bool was_mended() const { return parts_.was_mended; }
   // Syncs of files and directories so far; for measuring.
   std::uint64_t syncs() const { return parts_.env->syncs(); }
 
@@ -112,6 +125,7 @@ class LevelDbStorage final : public Storage {
   void RemoveForgotten();
   void CheckAfter(std::chrono::milliseconds pause);
   void CheckSmallFiles();
+  void Detach();
 
   // Both threads.
   void OnRead();
@@ -127,7 +141,6 @@ class LevelDbStorage final : public Storage {
   bool IsDamageForgotten();
   Status Mend();
   Status Tidy();
-  Status RememberInAnchor();
 
   Parts parts_;
   const StorageOptions options_;
@@ -147,6 +160,7 @@ class LevelDbStorage final : public Storage {
   bool is_removal_queued_ = false;  // only the worker uses it
   std::atomic<bool> is_anchor_check_due_ = false;
   Announcer announcer_;
+  std::unique_ptr<detail::Attachment> attachment_;  // null without a journal
   detail::BackgroundCheck check_;
   Worker worker_;        // for snapshots: its thread uses the above,
   Persister persister_;  // and this one's all of it

@@ -10,6 +10,7 @@
 namespace paxos::storage {
 
 namespace detail {
+struct JournalShare;
 class TableFiles;
 class ThreadPool;
 }  // namespace detail
@@ -56,6 +57,9 @@ struct StorageOptions {
   detail::ThreadPool* background_pool = nullptr;
   // Internal. The descriptors of tables, which they share too. Null: it has its own.
   detail::TableFiles* table_files = nullptr;
+  // Internal. A directory that names a share of a journal opens only with that share, and replays
+  // it. It is not used afterwards.
+  const detail::JournalShare* journal_share = nullptr;
 };
 
 }  // namespace paxos::storage

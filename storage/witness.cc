@@ -74,7 +74,10 @@ void Witness::CompareDurable(Node& node, NodeId peer) {
 void Witness::BeginWrite() {
   std::string sealed;
   SealTo(kWitnessedName, seen_, &sealed);
-  write_ = detail::BeginToReplaceFile(WitnessedPath(directory_), std::move(sealed), writer_);
+  if (put_)
+    put_(kWitnessedName, std::move(sealed));
+  else
+    write_ = detail::BeginToReplaceFile(WitnessedPath(directory_), std::move(sealed), writer_);
   has_news_ = is_urgent_ = false;
 }
 

@@ -19,6 +19,7 @@
 #include "paxos/result.h"
 #include "paxos/time.h"
 #include "paxos/types.h"
+#include "storage/files/replace_file.h"
 
 namespace paxos {
 class Node;
@@ -50,6 +51,9 @@ class Witness {
   Witness(const Witness&) = delete;
   Witness& operator=(const Witness&) = delete;
 
+  // Unless it is null, `put` gets the file instead.
+  void WriteThrough(detail::PutFile put) { put_ = std::move(put); }
+
   // In each turn. It tells `node` what earlier processes have seen, and notes what is new. It
   // writes on another thread, so that a slow disk does not stop the loop. `serials` are those
   // that the transport has seen.
@@ -63,6 +67,7 @@ class Witness {
   const std::string directory_;
   const Warn warn_;
   Worker* const writer_;
+  detail::PutFile put_;
   Witnessed seen_;
   bool has_news_ = false;  // that no write has taken yet
   bool is_urgent_ = false;

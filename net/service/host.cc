@@ -13,6 +13,7 @@
 #include "net/service/host/directory.h"
 #include "net/service/host/group_metrics.h"
 #include "net/service/host/groups.h"
+#include "net/service/host/host_journal.h"
 #include "net/service/host/spread.h"
 #include "net/service/names.h"
 #include "net/service/server/server.h"
@@ -95,6 +96,11 @@ Status CheckMayWait() {
           "this call of the host waits, and was made in a callback or in a state machine"};
 }
 
+HostOptions WithHostLog(HostOptions options) {
+  if (!options.log) options.log = [](Severity /*severity*/, const std::string& /*line*/) {};
+  return options;
+}
+
 Status AboutGroup(const std::string& group, const Status& status) {
   return status.Annotate("group " + net::detail::WithoutControls(group));
 }
@@ -122,6 +128,11 @@ class Host::Running {
   Status Open() {
     Status status = CheckAddresses(OptionsOf("", {}), self_);
     if (status.ok()) status = directory_.Open();
+    if (status.ok())
+      status = journal_.Open([this](const Status& why) {
+        detail::WithoutExceptions(options_.log)(Severity::kError, why.message());
+        groups_->Stop();
+      });
     const std::size_t peers_max = options_.groups_max * kConnectionsPerGroup + kFurtherPeers;
     if (status.ok()) status = OpenPort(peers_, options_.peer_listen, peers_max);
     if (status.ok()) status = OpenPort(clients_, options_.client_listen, options_.clients_max);
@@ -147,12 +158,14 @@ class Host::Running {
     if (use == Use::kServer) check_room = std::bind_front(CheckRoomForGroups, std::cref(options_));
     const detail::HostedGroup::Ports ports{
         .peers = &*peers_, .clients = &*clients_, .known_as = self_};
-    auto hosted =
-        groups_->Take(group, std::make_unique<detail::HostedGroup>(threads_, ports), check_room);
+    auto hosted = groups_->Take(
+        group, std::make_unique<detail::HostedGroup>(threads_, ports, journal_.for_groups()),
+        check_room);
     if (!hosted) return hosted.error().WithoutEffect();
     ServiceOptions options = OptionsOf(group, given);
     options.hosted = *std::move(hosted);
     if (use == Use::kFiles) return options;
+    if (Status replayed = journal_.Replay(group); !replayed.ok()) return replayed.WithoutEffect();
     const Result<Setup> setup = ReadSetup(options.directory);
     if (!setup || setup->cluster == ClusterIdOf(group)) return options;
     return Status(ErrorCode::kForeign, options.directory + " belongs to a cluster of another name")
@@ -173,6 +186,7 @@ class Host::Running {
   [[nodiscard]] const HostOptions& options() const { return options_; }
   [[nodiscard]] const std::string& name() const { return self_.name; }
   [[nodiscard]] detail::HostDirectory& directory() { return directory_; }
+  [[nodiscard]] detail::HostJournal& journal() { return journal_; }
   [[nodiscard]] detail::HostGroups& groups() { return *groups_; }
 
  private:
@@ -215,6 +229,7 @@ class Host::Running {
       std::make_unique<storage::detail::TableFiles>(kTableDescriptors);
   const std::shared_ptr<detail::HostThreads> threads_;
   const std::shared_ptr<detail::HostGroups> groups_ = std::make_shared<detail::HostGroups>();
+  detail::HostJournal journal_{options_, directory_};
   net::detail::Loop loop_;  // for all below
   std::optional<net::detail::SharedPort> peers_;
   std::optional<net::detail::SharedPort> clients_;
@@ -226,10 +241,9 @@ Result<std::unique_ptr<Host>> Host::Open(const HostOptions& options) {
   if (Status checked = CheckHostOptions(options); !checked.ok()) return checked;
   const Result<MemberInfo> self = ParseServer(options.self);
   if (!self) return self.error().Annotate("HostOptions::self");
-  HostOptions whole = options;
+  HostOptions whole = WithHostLog(options);
   if (whole.peer_listen.empty()) whole.peer_listen = self->peer_address;
   if (whole.client_listen.empty()) whole.client_listen = self->client_address;
-  if (!whole.log) whole.log = [](Severity /*severity*/, const std::string& /*line*/) {};
   RaiseDescriptorLimit(DescriptorsFor(options, options.groups_max));
   try {
     auto running = std::make_unique<Running>(whole, *self);
@@ -238,6 +252,18 @@ Result<std::unique_ptr<Host>> Host::Open(const HostOptions& options) {
   } catch (const std::system_error& error) {
     return Status(ErrorCode::kOverloaded, std::string("start the host: ") + error.what());
   }
+}
+
+Status Host::FlushJournal(const HostOptions& options) {
+  if (Status checked = CheckHostOptions(options); !checked.ok()) return checked;
+  detail::HostDirectory directory(options.directory);
+  if (const auto groups = directory.List(); !groups)
+    return groups.error().Annotate(options.directory + " is no host's directory");
+  const HostOptions whole = WithHostLog(options);
+  detail::HostJournal journal(whole, directory);
+  Status status = directory.Open();
+  if (status.ok()) status = journal.Open([](const Status& /*why*/) {});
+  return status.ok() ? journal.unreplayed() : status;
 }
 
 Host::Host(std::unique_ptr<Running> running) : running_(std::move(running)) {}
@@ -277,7 +303,9 @@ Result<std::unique_ptr<Service>> Host::Join(const std::string& group, Joining jo
 
 Status Host::Delete(const std::string& group) {
   const Result<ServiceOptions> taken = running_->Take(group, {}, Running::Use::kFiles);
-  return AboutGroup(group, taken ? running_->directory().Delete(group) : taken.error());
+  const Status deleted = taken ? running_->directory().Delete(group) : taken.error();
+  if (deleted.ok()) running_->journal().Forget(group);
+  return AboutGroup(group, deleted);
 }
 
 Result<std::vector<std::string>> Host::ListGroups() const { return running_->directory().List(); }
@@ -298,9 +326,9 @@ std::map<std::string, ServerVerdict> Host::verdicts() const {
 void Host::Stop() { running_->groups().Stop(); }
 
 Status Host::Wait() {
-  Status may = CheckMayWait();
-  if (may.ok()) running_->groups().Wait();
-  return may;
+  if (Status may = CheckMayWait(); !may.ok()) return may;
+  running_->groups().Wait();
+  return running_->journal().failure();
 }
 
 }  // namespace paxos::service

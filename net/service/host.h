@@ -75,6 +75,11 @@ struct HostOptions {
   // of that bound its ReplicaOptions::snapshot_log_bytes, and the rest its covered_log_bytes. A log
   // still grows as large as the group's snapshot.
   std::uint64_t logs_bytes = std::uint64_t{10} << 30;
+
+  // The groups share their syncs through one journal, which makes many busy groups much faster.
+  // They also fail together if it fails. After a crash, a group's directory is whole only with the
+  // journal, until Open or FlushJournal. The option can change at any start.
+  bool has_journal = false;
 };
 
 // The most file descriptors that a group needs. An idle one has about 9.
@@ -83,8 +88,13 @@ inline constexpr std::size_t kDescriptorsPerGroup = 32;
 // The threads, ports and directory that many groups share.
 class Host {
  public:
-  // Locks the directory, starts the threads and opens the ports. No group runs yet.
+  // Locks the directory, replays its journal, starts the threads and opens the ports. No group runs
+  // yet.
   static Result<std::unique_ptr<Host>> Open(const HostOptions& options);
+  // For a host that does not run: moves all that its journal holds into the groups' directories,
+  // which can then be moved or copied alone. Of `options`, only `directory` is needed. If a group
+  // fails, the others are done all the same, and the call can be repeated.
+  static Status FlushJournal(const HostOptions& options);
   // Stops it, and waits. Services that are left have ended, and may be destroyed later.
   ~Host();
   Host(const Host&) = delete;
@@ -135,7 +145,8 @@ class Host {
   // Asks all groups to end, and returns at once. A group that is starting ends when it has
   // started, and later ones are refused.
   void Stop();
-  // Waits for Stop or a signal, and then until all groups have ended.
+  // Waits for Stop or a signal, and then until all groups have ended. If the journal fails, the
+  // host stops by itself, and this says why.
   Status Wait();
 
  private:

@@ -81,6 +81,7 @@ Shell::Shell(net::Runtime& runtime, ShellOptions options, storage::LevelDbStorag
       departure_(runtime),
       hangs_("the loop", options_.log, options_.watchers) {
   PAXOS_CHECK("SHELL", options_.log && options_.on_end);
+  witness_.WriteThrough(disk.journaled_files());
   if (options_.tls == nullptr) return;
   certificates_.emplace(runtime, options_.tls, options_.tls_folder, options_.log,
                         options_.on_tls_reload);

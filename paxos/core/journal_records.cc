@@ -6,8 +6,8 @@
 
 namespace paxos::storage::detail {
 
-void JournalWriter::Attach(ShareId id, ClusterId cluster, PersistSeq persisted) {
-  next_.shares[id] = held_.shares[id] = {.cluster = cluster, .last = persisted};
+void JournalWriter::Attach(ShareId id, const JournalShare& empty) {
+  next_.shares[id] = held_.shares[id] = empty;
 }
 
 void JournalWriter::Add(ShareId id, JournaledBatch batch) {
@@ -46,6 +46,7 @@ JournalRecord JournalWriter::TakeRecord(Scope scope) {
   for (auto& [id, share] : record.shares) {
     const JournalShare& held = held_.shares.at(id);
     share.cluster = held.cluster;
+    share.node = held.node;
     share.last = held.last;
     share.is_in_doubt = held.is_in_doubt;
   }
@@ -60,6 +61,7 @@ void JournalReader::Take(JournalRecord record) {
   for (auto& [id, more] : record.shares) {
     JournalShare& share = content_.shares[id];
     share.cluster = more.cluster;
+    share.node = more.node;
     share.last = more.last;
     share.is_in_doubt = more.is_in_doubt;  // `last` shows any loss up to here
     std::ranges::move(more.batches, std::back_inserter(share.batches));

@@ -29,11 +29,12 @@ struct JournaledBatch {
 // What the journal holds for one group, or what a record adds to that.
 struct JournalShare {
   ClusterId cluster{};
+  NodeId node{};
   PersistSeq last{};         // so far the group's log is durable, here or in its database
   bool is_in_doubt = false;  // [N2] later batches may be lost
   std::vector<JournaledBatch> batches{};       // ascending; those in between went to the database
   std::map<std::string, std::string> files{};  // small files of its directory, by name
-  friend PAXOS_SERIALIZE(JournalShare, cluster, last, is_in_doubt, batches, files);
+  friend PAXOS_SERIALIZE(JournalShare, cluster, node, last, is_in_doubt, batches, files);
 };
 using JournalShares = std::map<ShareId, JournalShare>;
 
@@ -55,7 +56,7 @@ class JournalWriter {
  public:
   explicit JournalWriter(JournalContent content = {}) : held_(std::move(content)) {}
 
-  void Attach(ShareId id, ClusterId cluster, PersistSeq persisted);
+  void Attach(ShareId id, const JournalShare& empty);
   void Add(ShareId id, JournaledBatch batch);
   void PutFile(ShareId id, const std::string& name, std::string bytes);
   // The group's database has these batches, so the next generation does without them.
@@ -70,6 +71,7 @@ class JournalWriter {
   JournalRecord TakeRecord(Scope scope);
 
   [[nodiscard]] bool has_news() const { return !next_.shares.empty() || !next_.forgotten.empty(); }
+  [[nodiscard]] std::uint64_t next_number() const { return held_.last_number + 1; }
   [[nodiscard]] const JournalShares& shares() const { return held_.shares; }
 
  private:

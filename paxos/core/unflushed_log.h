@@ -40,7 +40,6 @@ class UnflushedLog {
 
   // Null unless the slot is durably marked as chosen, and the database lacks that mark.
   [[nodiscard]] const SharedEntry* FindChosen(Slot slot) const;
-  [[nodiscard]] bool empty() const { return unflushed_.empty(); }
 
  private:
   struct Unflushed {

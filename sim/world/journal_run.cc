@@ -58,7 +58,7 @@ class JournalRun {
     group.batches.resize(group.database.persisted().value());
     group.hangs = random_.Chance(1, 5);
     group.may_be_refused = group.may_doubt = false;
-    writer_.Attach(group.id, {}, group.database.persisted());
+    writer_.Attach(group.id, {.last = group.database.persisted()});
     const auto to_journal = [this, &group](auto batch) { writer_.Add(group.id, std::move(batch)); };
     const auto to_database = [&group](const auto& batches) {
       group.flushing.insert(group.flushing.end(), batches.begin(), batches.end());

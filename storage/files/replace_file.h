@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include <functional>
 #include <future>
 #include <string>
 #include <string_view>
@@ -20,6 +21,9 @@ class FileSystem;
 class Worker;
 
 namespace detail {
+// Hands a small file of a data directory to a journal, which writes it there at a stop or a replay.
+using PutFile = std::function<void(const std::string& name, std::string bytes)>;
+
 Status ReplaceFileOn(FileSystem& files, const std::string& path, std::string_view bytes);
 // ReplaceFile without waiting: on `worker`, or if that is null on a thread that nobody joins. So a
 // disk that hangs holds up only who waits for the result.

@@ -14,10 +14,11 @@ struct Announcer::State {
   // Whether Tell has to be posted for what is new; not if it is on its way already.
   bool MustPost() { return !is_silent && !std::exchange(is_posted, true); }
 
-  std::mutex mutex;  // guards the five
+  std::mutex mutex;  // guards the six
   PersistSeq durable;
   std::optional<Status> failure;  // taken when told
   std::vector<std::function<void(StorageEvents&)>> news;
+  bool has_failed = false;
   bool is_posted = false;
   bool is_silent = false;
 
@@ -68,6 +69,7 @@ void Announcer::Silence() {
 void Announcer::Durable(PersistSeq seq) {
   {
     const std::lock_guard lock(state_->mutex);
+    if (state_->has_failed || seq <= state_->durable) return;  // a journal reports too
     state_->durable = seq;
     if (!state_->MustPost()) return;
   }
@@ -77,6 +79,7 @@ void Announcer::Durable(PersistSeq seq) {
 void Announcer::Failed(Status why) {
   {
     const std::lock_guard lock(state_->mutex);
+    if (std::exchange(state_->has_failed, true)) return;
     state_->failure = std::move(why);
     if (!state_->MustPost()) return;
   }

@@ -116,6 +116,18 @@ Status LevelDbLog::OpenDatabase(const CheckProgress* progress) {
   return Status::Ok();
 }
 
+Status LevelDbLog::ReadAccepted() {
+  accepted_.clear();
+  const std::unique_ptr<leveldb::Iterator> at(db_->NewIterator(CarefulReads()));
+  at->Seek(SliceOf(Key::OfSlot(group_, summary().chosen_prefix.next()).view()));
+  for (; at->Valid() && SlotOf(ViewOf(at->key()), group_); at->Next()) {
+    Result<AcceptedEntry> vote = Unseal<AcceptedEntry>(ViewOf(at->key()), ViewOf(at->value()));
+    if (!vote) return vote.error();
+    accepted_.push_back(*std::move(vote));
+  }
+  return FromLevelDb(at->status());
+}
+
 Status LevelDbLog::Reopen(const std::function<Status(const detail::RunningLog&)>& mend) {
   const std::unique_lock lock(reopening_);
   needs_mending_ = lives_on_memory_ = false;

@@ -49,6 +49,8 @@ class LevelDbLog {
   GroupId group() const { return group_; }
   // What Open found above the chosen prefix; to be taken once.
   std::vector<AcceptedEntry> TakeAccepted() { return std::move(accepted_); }
+  // Finds them anew, after a Commit.
+  Status ReadAccepted();
 
   // With which snapshot the log goes on.
   const LogBase& base() const { return state_.base(); }

@@ -7,12 +7,13 @@ namespace paxos::storage {
 Persister::Persister(Work work, std::chrono::milliseconds tidy_interval, detail::ThreadPool* pool)
     : work_(std::move(work)), tidy_interval_(tidy_interval), worker_(pool, "q-log") {}
 
-Persister::~Persister() {
+bool Persister::Finish() {
   worker_.Join();
   std::unique_lock lock(mutex_);
   while (!waiting_.empty()) WorkOnWaiting(lock, &Persister::Commit);
-  if (is_tidying_asked_for_) is_tidy_ = false;
+  if (std::exchange(is_tidying_asked_for_, false)) is_tidy_ = false;
   if (!is_closed_) WorkOnWaiting(lock, &Persister::Tidy);
+  return !is_closed_;
 }
 
 void Persister::Borrow(Lend lend, std::chrono::microseconds quick) {
@@ -20,10 +21,14 @@ void Persister::Borrow(Lend lend, std::chrono::microseconds quick) {
   quick_ = quick;
 }
 
-void Persister::Add(NumberedBatch batch) {
+void Persister::Add(NumberedBatch batch) { Enqueue({&batch, 1}); }
+
+void Persister::AddAll(std::vector<NumberedBatch> batches) { Enqueue(batches); }
+
+void Persister::Enqueue(std::span<NumberedBatch> batches) {
   std::unique_lock lock(mutex_);
   if (is_closed_) return;
-  waiting_.push_back(std::move(batch));
+  for (NumberedBatch& batch : batches) waiting_.push_back(std::move(batch));
   if (std::exchange(is_busy_, true)) return;
   const bool borrows = lend_ && last_commit_took_ < quick_;
   lock.unlock();

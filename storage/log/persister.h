@@ -5,6 +5,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "paxos/result.h"
@@ -36,13 +37,17 @@ class Persister {
   // `pool` is as for a Worker.
   Persister(Work work, std::chrono::milliseconds tidy_interval, detail::ThreadPool* pool = nullptr);
   // Commits what waits, and tidies up. Not while the lent thread works.
-  ~Persister();
+  ~Persister() { Finish(); }
+  // The same beforehand. Nothing may be added afterwards. False: some work has failed.
+  bool Finish();
 
   Persister(const Persister&) = delete;
   Persister& operator=(const Persister&) = delete;
 
   // How much may wait is the caller's bound: a node has windows for what is not durable yet.
   void Add(NumberedBatch batch);
+  // They go in one group.
+  void AddAll(std::vector<NumberedBatch> batches);
 
   // From any thread: `tidy` is called soon, even if nothing was committed.
   void AskForTidying();
@@ -53,6 +58,7 @@ class Persister {
  private:
   using Clock = std::chrono::steady_clock;
 
+  void Enqueue(std::span<NumberedBatch> batches);
   void WorkOnLentThread();
   void WakeWorker();
   void OnAlarm();

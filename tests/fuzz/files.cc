@@ -2,6 +2,7 @@
 #include <filesystem>
 
 #include "lockservice/saved_state.h"
+#include "paxos/core/journal_records.h"
 #include "paxos/core/log_state.h"
 #include "storage/anchor.h"
 #include "storage/identity.h"
@@ -63,12 +64,38 @@ void RunLogFile(std::string_view bytes) {
     const auto end = storage::FindLogEnd(path, kind);
     PAXOS_CHECK("FUZZ", !end.has_value() || *end <= bytes.size());
   }
+  static_cast<void>(
+      storage::detail::LogReader().Read(path, [](std::string_view rest, bool /*gap*/) {
+        while (storage::detail::TakeCounted(rest)) {
+        }
+        return paxos::Status::Ok();
+      }));
 }
 
 Seeds LogFiles() {
   Seeds files = ReleasedFiles("MANIFEST");
   for (const std::string& log : ReleasedFiles(".log")) files.push_back(log.substr(0, 4096));
   return files;
+}
+
+void RunJournal(std::string_view bytes) {
+  using Records = std::vector<storage::detail::JournalRecord>;
+  storage::detail::JournalReader reader(1);
+  for (auto& record : paxos::Decode<Records>(bytes).value_or(Records{})) reader.Take(record);
+  const auto content = reader.Finish(0);
+  for (const auto& [id, share] : content->shares) {
+    const auto batches = BatchesToReplay(share, {});
+    PAXOS_CHECK("FUZZ", !batches || batches->size() >= share.last.value());
+  }
+}
+
+Seeds JournalRecords() {
+  storage::detail::JournalWriter writer;
+  const storage::detail::ShareId id{1};
+  writer.Attach(id, {});
+  writer.Add(id, {paxos::PersistSeq{1}, {paxos::AcceptedRecord{}, paxos::ChosenMarkRecord{}}});
+  writer.PutFile(id, "history", "bytes");
+  return {paxos::Encode(std::vector{writer.TakeRecord({}), writer.TakeRecord({})})};
 }
 
 }  // namespace
@@ -84,6 +111,7 @@ std::vector<Target> FileTargets() {
        },
        [] { return ReleasedFiles("anchor"); }},
       {"log_file", RunLogFile, LogFiles},
+      {"journal", RunJournal, JournalRecords},
       {"snapshot_file",
        [](std::string_view bytes) { static_cast<void>(lockservice::ReadBackup(FileWith(bytes))); },
        [] { return ReleasedFiles("snap"); }},

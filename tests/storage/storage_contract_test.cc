@@ -1,6 +1,7 @@
 #include "storage/contract/file_disk.h"
 #include "storage/contract/snapshot_contract.h"
 #include "storage/memory_storage.h"
+#include "tests/storage/journal/journaled_host.h"
 #include "tests/storage/leveldb_disk.h"
 
 namespace paxos::storage::storage_contract_test {
@@ -36,6 +37,33 @@ struct LevelDbOpener {
   }
 };
 
+class DiskOnJournal {
+ public:
+  DiskOnJournal() { JournaledHost::Init(root_, 1, files_); }
+
+  std::unique_ptr<LevelDbStorage> Open(const Post& post, StorageEvents& events) {
+    host_.emplace(root_, 1, post, files_).Attach();
+    (*host_->groups[0])->Start(events);
+    return *std::move(host_->groups[0]);
+  }
+  // The process ends without another write. JournalTest loses what is not synced.
+  void LosePower(std::unique_ptr<Storage> storage) {
+    files_.FailAll();
+    storage.reset();
+    host_.reset();
+    files_.Heal();
+  }
+  void FailWrites() { files_.FailAll(); }
+
+ private:
+  TempDirectory temp_;
+  std::string root_ = temp_ / "host";
+  FailingFileSystem files_{QuickFileSystem::Get()};
+  std::optional<JournaledHost> host_;
+};
+
+INSTANTIATE_TYPED_TEST_SUITE_P(Journal, StorageContract, DiskOnJournal);
+INSTANTIATE_TYPED_TEST_SUITE_P(Journal, SnapshotContract, DiskOnJournal);
 INSTANTIATE_TYPED_TEST_SUITE_P(Memory, StorageContract, MemoryDiskUnderTest);
 INSTANTIATE_TYPED_TEST_SUITE_P(LevelDb, StorageContract, LevelDbDisk);
 INSTANTIATE_TYPED_TEST_SUITE_P(Memory, SnapshotContract, MemoryDiskUnderTest);

@@ -9,6 +9,7 @@
 #include "net/service/admin/fork_note.h"
 #include "net/service/admin/scratch_copy.h"
 #include "net/service/admin/stored_state.h"
+#include "net/service/host/host_journal.h"
 #include "paxos/snapshots/checkpoint_note.h"
 #include "storage/adoption.h"
 #include "storage/anchor.h"
@@ -95,6 +96,10 @@ class Salvager {
       anchor_ = *anchor;
     else
       Warn("nothing tells whether the end of the log is lost: " + anchor.error().message());
+    if (identity) return ReadShareOfJournal();
+    if (storage::Exists(JournalBeside(disk_.directory) + "/anchor").value_or(false))
+      journal_loss_ =
+          "without the identity, nothing tells which part of the host's journal ends the log";
     return Status::Ok();
   }
 
@@ -123,6 +128,17 @@ class Salvager {
  private:
   void Warn(std::string warning) { info_.warnings.push_back(std::move(warning)); }
 
+  Status ReadShareOfJournal() {
+    disk_.journal_share = &share_;
+    const auto share = ReadJournalShare(disk_.directory);
+    if (share) share_ = share->value_or(share_);
+    if (share) return Status::Ok();
+    if (share.error().code() != ErrorCode::kConflict && !storage::detail::IsDamage(share.error()))
+      return share.error();
+    journal_loss_ = "acknowledged commands may be missing (" + share.error().message() + ")";
+    return Status::Ok();
+  }
+
   Result<StoredState> WriteLatestState(const std::string& path) {
     Slot latest;
     for (const SalvagedParts parts : kPartsToSalvage) {
@@ -148,12 +164,14 @@ class Salvager {
     return !has_output_failed_ && storage::detail::IsLoss(why);
   }
 
-  // A log that its anchor refuses may still hold a state.
+  // A log that its anchor or its journal refuses may still hold a state.
   Result<StoredState> WriteState(SalvagedParts parts, const std::string& path) {
     const storage::Anchor blank{.cluster = disk_.identity.cluster, .node = disk_.identity.node};
     Result<StoredState> state = WriteStateWith(anchor_.value_or(blank), parts, path);
-    if (state || !anchor_ || !parts.has_log || !IsDamageOfSource(state.error())) return state;
-    state = WriteStateWith(blank, parts, path);
+    if (state || !parts.has_log || !IsDamageOfSource(state.error())) return state;
+    const PersistSeq last = std::exchange(share_.last, {});
+    if (anchor_ || last != PersistSeq{}) state = WriteStateWith(blank, parts, path);
+    share_.last = last;
     if (state) contradicts_anchor_ = true;
     return state;
   }
@@ -204,7 +222,7 @@ class Salvager {
 
   // Empty unless the state is known to be less than the server had, or to be wrong.
   [[nodiscard]] std::string DescribeLoss(const StoredState& state) const {
-    std::string loss;
+    std::string loss = journal_loss_;
     if (!taken_.has_log) {
       loss = "the log cannot be replayed, so all after slot " + ShortText(state.end.mark) +
              " is missing";
@@ -244,6 +262,8 @@ class Salvager {
   const SalvageSource& source_;
   StoredDisk disk_;
   std::optional<storage::Anchor> anchor_;
+  storage::detail::JournalShare share_;
+  std::string journal_loss_;
   bool contradicts_anchor_ = false;
   bool has_output_failed_ = false;
   bool is_on_disk_ = false;  // known after the first try

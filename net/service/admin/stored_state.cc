@@ -5,6 +5,7 @@
 
 #include "net/runtime.h"
 #include "net/service/admin/scratch_copy.h"
+#include "net/service/host/host_journal.h"
 #include "paxos/node.h"
 #include "storage/data_directory.h"
 
@@ -158,7 +159,9 @@ Result<StoredState> ReadScratchCopy(ScratchCopy& copy, const StoredDisk& disk, R
                                     StateMachine& machine) {
   const auto storage = storage::OpenStorage(
       copy.path(), disk.identity.cluster, disk.identity.node, GroupId{},
-      {.free_bytes_min = 0, .heals = reading != Reading::kCheck},
+      {.free_bytes_min = 0,
+       .heals = reading != Reading::kCheck,
+       .journal_share = disk.journal_share},
       [](const std::function<void()>& /*news*/) {}, copy);
   if (!storage.has_value()) return storage.error();
   return Replayer(**storage, reading).Replay(ReplayOptionsOf(disk), machine);
@@ -168,7 +171,11 @@ Result<StoredState> ReadStoredState(const StoredDisk& disk, Reading reading,
                                     StateMachine& machine) {
   ScratchCopy copy;
   if (Status made = copy.Make(disk.directory); !made.ok()) return copy.OfOriginal(made);
-  Result<StoredState> state = ReadScratchCopy(copy, disk, reading, machine);
+  const auto share = ReadJournalShare(disk.directory);
+  if (!share) return share.error();
+  StoredDisk whole = disk;
+  if (*share) whole.journal_share = &**share;
+  Result<StoredState> state = ReadScratchCopy(copy, whole, reading, machine);
   if (!state.has_value()) return copy.OfOriginal(state.error());
   if (!disk.genesis) state->members.reset();
   return state;

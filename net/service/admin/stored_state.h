@@ -22,6 +22,8 @@ struct StoredDisk {
   std::optional<Genesis> genesis{};   // none: the first release did not write it down
   std::vector<MemberInfo> members{};  // whose names and addresses are known
   std::uint32_t machine_level = 1;    // that this program understands
+  // Of its host's journal. ReadStoredState finds it by itself.
+  const storage::detail::JournalShare* journal_share = nullptr;
 };
 
 enum class Reading : std::uint8_t {

@@ -2,6 +2,7 @@
 //
 //   groups/NAME/    the data directory of a Service
 //   deleted/NAME/   empty: the group has had a directory here, and must not be founded again [N1]
+//   groups.journal/ only while the host runs with a journal, or after a failure (host_journal.h)
 //
 // One rename deletes a group and records that. A crash can only leave files in deleted/NAME, which
 // the next start removes.
@@ -26,6 +27,7 @@ class HostDirectory {
   Status Open();
 
   [[nodiscard]] std::string PathOf(const std::string& group) const;
+  [[nodiscard]] std::string JournalPath() const { return path_ + "/groups.journal"; }
   [[nodiscard]] Result<std::vector<std::string>> List() const;
   [[nodiscard]] Status CheckNeverDeleted(const std::string& group) const;
   Status Delete(const std::string& group);

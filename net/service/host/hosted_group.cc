@@ -8,8 +8,9 @@
 
 namespace paxos::service::detail {
 
-HostedGroup::HostedGroup(std::shared_ptr<HostThreads> threads, const Ports& ports)
-    : threads_(std::move(threads)), ports_(ports) {}
+HostedGroup::HostedGroup(std::shared_ptr<HostThreads> threads, const Ports& ports,
+                         storage::detail::Journal* journal)
+    : threads_(std::move(threads)), ports_(ports), journal_(journal) {}
 
 void HostedGroup::Equip(ShellOptions& shell) {
   shell.storage.log_pool = &threads_->disks;
@@ -17,6 +18,10 @@ void HostedGroup::Equip(ShellOptions& shell) {
   shell.transport.shared_port = ports_.peers;
   shell.file_writer = &file_writer_;
   shell.watchers = &watchers();
+}
+
+Status HostedGroup::AttachToJournal(storage::LevelDbStorage& disk) {
+  return journal_ != nullptr ? disk.AttachTo(*journal_, net::DrawFromSystem() | 1U) : Status::Ok();
 }
 
 void HostedGroup::OnStarted(RunningServer& server) {

@@ -24,7 +24,9 @@ class HostedGroup {
     MemberInfo known_as{};  // HostOptions::self
   };
 
-  HostedGroup(std::shared_ptr<HostThreads> threads, const Ports& ports);
+  // `journal` may be null, and lasts as the ports do.
+  HostedGroup(std::shared_ptr<HostThreads> threads, const Ports& ports,
+              storage::detail::Journal* journal);
 
   // ---- for the server
   [[nodiscard]] const Ports& ports() const { return ports_; }
@@ -32,6 +34,7 @@ class HostedGroup {
   [[nodiscard]] storage::Worker& file_writer() { return file_writer_; }
   [[nodiscard]] HangWatcher& watchers() { return threads_->watchers; }
   void Equip(ShellOptions& shell);
+  Status AttachToJournal(storage::LevelDbStorage& disk);
   void OnStarted(RunningServer& server);
   // Runs `end` once the machine's last slice is over. It gets a thread for itself, since it waits
   // for whatever of the group hangs, and must not wait behind other groups' snapshots.
@@ -50,6 +53,7 @@ class HostedGroup {
  private:
   const std::shared_ptr<HostThreads> threads_;
   const Ports ports_;
+  storage::detail::Journal* const journal_;
   storage::Worker file_writer_{&threads_->small_files};
   std::jthread closer_;
   storage::Worker machine_{&threads_->machines};

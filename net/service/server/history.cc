@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "net/service/host/host_journal.h"
 #include "net/service/server/setup.h"
 #include "paxos/check.h"
 #include "paxos/codec/crc32c.h"
@@ -17,6 +18,13 @@ constexpr const char* kLookForChangedCalls =
     "Look for a changed call without a higher BOOST_CLASS_VERSION, a reordered variant, or a "
     "changed kLevel";
 
+// Examine reads directories whose journal is not replayed.
+Result<std::string> ReadNewestHistory(const std::string& directory) {
+  const auto share = ReadJournalShare(directory).value_or(std::nullopt);
+  if (share && share->files.contains(kHistoryFile)) return share->files.at(kHistoryFile);
+  return storage::ReadFile(directory + "/" + kHistoryFile);
+}
+
 }  // namespace
 
 Status History::Inherit(const std::string& directory, const Outline& outline) {
@@ -27,7 +35,7 @@ Status History::Inherit(const std::string& directory, const Outline& outline) {
 
 History::History(std::string directory, Log log, storage::Worker* writer)
     : directory_(std::move(directory)), log_(std::move(log)), writer_(writer) {
-  const Result<std::string> sealed = storage::ReadFile(directory_ + "/" + kHistoryFile);
+  const Result<std::string> sealed = ReadNewestHistory(directory_);
   Result<Kept> kept = sealed ? storage::Unseal<Kept>(kHistoryFile, *sealed) : sealed.error();
   if (sealed && !kept) {
     if (auto older = storage::Unseal<KeptUpToGaps>(kHistoryFile, *sealed)) kept = Kept(*older);
@@ -216,6 +224,7 @@ void History::SaveIfDue(Instant now) {
   const bool is_old = kept_.last != CommandIndex{} && now >= next_save_ + std::chrono::minutes{10};
   if ((!has_news_ && !is_old) || saving_.valid() || now < next_save_) return;
   next_save_ = now + std::chrono::seconds{1};
+  if (put_) return put_(kHistoryFile, Sealed());
   saving_ = storage::detail::BeginToReplaceFile(directory_ + "/" + kHistoryFile, Sealed(), writer_);
 }
 
@@ -226,7 +235,9 @@ void History::AwaitSaving() const {
 // Also without news, since the file may have been damaged.
 void History::Save() {
   AwaitSaving();
-  if (kept_.last != CommandIndex{}) OnSaved(ReplaceFile(directory_, kHistoryFile, Sealed()));
+  if (kept_.last == CommandIndex{}) return;
+  if (put_) return put_(kHistoryFile, Sealed());
+  OnSaved(ReplaceFile(directory_, kHistoryFile, Sealed()));
 }
 
 void History::OnSaved(const Status& saved) {

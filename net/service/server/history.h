@@ -64,6 +64,8 @@ class History {
   // without news every ten minutes.
   void SaveIfDue(Instant now);
   void Save();
+  // Unless it is null, both give the file to `put` instead.
+  void WriteThrough(storage::detail::PutFile put) { put_ = std::move(put); }
 
  private:
   // Of each list. What is dropped is not compared.
@@ -108,6 +110,7 @@ class History {
   const std::string directory_;
   const Log log_;
   storage::Worker* const writer_;
+  storage::detail::PutFile put_;
   Kept kept_;
   CommandIndex seen_;  // `kept_` covers the commands up to here, of which the last are no calls
   std::uint64_t unexplained_ = 0;  // unreadable calls

@@ -172,6 +172,9 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   if (DiskState* database = machine.disk_state();
       database && database->ReadNote().value_or("?").empty())
     options.log(Severity::kInfo, "the database is new or has no checkpoint: the log will fill it");
+  if (options.hosted) {
+    if (Status s = options.hosted->AttachToJournal(**disk); !s.ok()) return s;
+  }
 
   std::unique_ptr<Server> server(
       new Server(runtime, options, shell, *std::move(disk), sessions, machine, std::move(on_end)));

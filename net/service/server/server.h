@@ -55,7 +55,10 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   [[nodiscard]] std::shared_ptr<detail::NearPort> near_port() const { return ports_.near(); }
 
   // Saves it, and shows it to founders and joiners that ask. It must outlive the server.
-  void Keep(detail::History& history) { history_ = &history; }
+  void Keep(detail::History& history) {
+    history_ = &history;
+    history.WriteThrough(disk_->journaled_files());
+  }
   // The state machine works in errands of the runtime, which must not be hosted.
   void UseStandbyThread();
   // The state machine works there. The server must not be destroyed while it does.

@@ -166,4 +166,16 @@ TEST_F(ServiceFixturesTest, TheDirectoryOfAHostOpensWholeAndGoesOn) {
   }
 }
 
+// The same counters, of a host that was killed. All calls are in its journal.
+TEST_F(ServiceFixturesTest, TheJournalOfAHostIsReplayed) {
+  const auto host = *Host::Open({.directory = CopyOf("journal").directory,
+                                 .self = Server('a'),
+                                 .log = lines_.log(),
+                                 .free_bytes_min = 0});
+  const auto first = *host->Start("shard-0", std::make_unique<Typed<Counters>>(), options_);
+  const auto second = *host->Start("shard-1", std::make_unique<Typed<Counters>>(), options_);
+  EXPECT_EQ(*TypedClient<Counters>(*first).Call("x").get(), 4);
+  EXPECT_EQ(*TypedClient<Counters>(*second).Call("y").get(), 6);
+}
+
 }  // namespace paxos::service::service_fixtures_test

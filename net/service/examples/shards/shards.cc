@@ -35,7 +35,8 @@ void Init(const Words& w) {
 }
 
 void Run(const Words& w) {
-  const auto host = Must(Host::Open({.directory = w[1], .self = w[2], .stops_at_signals = true}));
+  const auto host = Must(
+      Host::Open({.directory = w[1], .self = w[2], .stops_at_signals = true, .has_journal = true}));
   const auto machine = [] { return std::make_unique<Typed<Counters>>(); };
   const std::string joined = w.size() > 3 ? w[3] : "";
   std::map<std::string, std::unique_ptr<Service>> shards;

@@ -1,0 +1,144 @@
+#include "net/service/host/host_journal.h"
+
+#include <filesystem>
+#include <utility>
+
+#include "net/runtime.h"
+#include "net/service/host/budgets.h"
+#include "net/service/names.h"
+#include "storage/data_directory.h"
+#include "storage/journal/replay.h"
+
+namespace paxos::service::detail {
+
+using storage::detail::JournalShare;
+using storage::detail::JournalShares;
+using storage::detail::ShareId;
+
+Status HostJournal::Open(std::function<void(const Status&)> on_failure) {
+  const Result<std::vector<std::string>> groups = directory_.List();
+  if (!groups) return groups.error();
+  const std::string folder = directory_.JournalPath();
+  auto content = storage::detail::ReadJournal(folder);
+  if (!content) {
+    if (Status moved = SetAsideIfUnneeded(content.error(), *groups); !moved.ok()) return moved;
+    content = storage::detail::JournalContent{};
+  }
+  for (const std::string& group : *groups) {
+    const Status replayed =
+        ReplayFrom(content->shares, group).Annotate(group + ": the journal is not replayed");
+    if (!replayed.ok()) log_(Severity::kError, replayed.message());
+    if (unreplayed_.ok()) unreplayed_ = replayed;
+  }
+  if (!options_.has_journal && content->last_number == 0) return Status::Ok();
+  auto opened = storage::detail::Journal::Open({.folder = folder,
+                                                .free_bytes_min = options_.free_bytes_min,
+                                                .on_failure = std::move(on_failure)},
+                                               *std::move(content));
+  if (!opened && opened.error().reason() != ErrorReason::kDiskFull) return opened.error();
+  if (opened)
+    journal_ = *std::move(opened);
+  else
+    lacks_room_ = opened.error().WithMessage(opened.error().message() +
+                                             ". Make room, and open the host again");
+  return Status::Ok();
+}
+
+// A copy of a group's directory under another name must not take the group's share.
+Result<storage::Identity> HostJournal::IdentityOf(const std::string& group) const {
+  Result<storage::Identity> identity = storage::ReadIdentity(directory_.PathOf(group));
+  if (!identity || identity->cluster == ClusterIdOf(group)) return identity;
+  return Status(ErrorCode::kForeign, "its directory belongs to a cluster of another name");
+}
+
+Status HostJournal::SetAsideIfUnneeded(const Status& damage,
+                                       const std::vector<std::string>& groups) const {
+  if (damage.code() != ErrorCode::kDamaged) return damage;
+  for (const std::string& group : groups) {
+    if (const auto identity = IdentityOf(group); identity && identity->journal_share == 0) continue;
+    return damage.WithMessage(damage.message() +
+                              ". To go on without it, move that folder away, and replace this "
+                              "host's server in each group that is then refused, such as " +
+                              group);
+  }
+  // A directory that is away at the moment may need it.
+  const std::string aside =
+      directory_.JournalPath() + ".damaged-" + std::to_string(net::DrawFromSystem() % 1'000'000);
+  log_(Severity::kWarning, damage.message() + ". No group here needs it, so it becomes " + aside);
+  return storage::FileSystem::Posix().Rename(directory_.JournalPath(), aside);
+}
+
+// A crash may also have left shares that the directory did not name yet, or no longer names.
+Status HostJournal::ReplayFrom(JournalShares& shares, const std::string& group) const {
+  const auto is_its = [cluster = ClusterIdOf(group)](const auto& each) {
+    return each.second.cluster == cluster;
+  };
+  const Result<storage::Identity> identity = IdentityOf(group);
+  const ShareId named{identity ? identity->journal_share : 0};
+  if (named == ShareId{} && std::ranges::none_of(shares, is_its)) return Status::Ok();
+  if (!identity) return identity.error();
+  const Result<PersistSeq> end =
+      OpenOnce(group, *identity, shares.contains(named) ? &shares.at(named) : nullptr);
+  if (!end) return end.error();
+  const std::string path = directory_.PathOf(group);
+  const auto is_ahead = [&](const auto& each) {
+    return is_its(each) && each.second.node == identity->node && each.second.last > *end;
+  };
+  if (std::ranges::any_of(shares, is_ahead)) {  // [N1]
+    return {ErrorCode::kDamaged, path +
+                                     " is older than the host's journal remembers it. Put the "
+                                     "right directory back, or replace this server"};
+  }
+  // A killed process may not have synced the identity that frees it.
+  Status synced = storage::FileSystem::Posix().SyncDirectory(path);
+  if (synced.ok()) std::erase_if(shares, is_its);
+  return synced;
+}
+
+Result<PersistSeq> HostJournal::OpenOnce(const std::string& group,
+                                         const storage::Identity& identity,
+                                         const JournalShare* share) const {
+  log_(Severity::kInfo, group + ": replaying the journal");
+  ServiceOptions options;
+  FitToBudgets(options_, options);
+  options.storage.journal_share = share;
+  options.storage.heals = true;
+  const auto disk =
+      storage::OpenStorage(directory_.PathOf(group), identity.cluster, identity.node, GroupId{},
+                           options.storage, [](const std::function<void()>& /*news*/) {});
+  if (!disk) return disk.error();
+  if ((*disk)->was_mended())
+    log_(Severity::kWarning, group + ": the disk is damaged: the database was written anew");
+  return (*disk)->Recover()->persisted;
+}
+
+Status HostJournal::Replay(const std::string& group) {
+  if (!journal_ || !IdentityOf(group)) return lacks_room_;  // Join may make the directory
+  JournalShares shares = journal_->SharesOf(ClusterIdOf(group));
+  Status replayed = ReplayFrom(shares, group);
+  if (replayed.ok()) Forget(group);
+  return replayed;
+}
+
+void HostJournal::Forget(const std::string& group) {
+  if (!journal_) return;
+  for (const auto& [id, share] : journal_->SharesOf(ClusterIdOf(group))) journal_->Forget(id);
+}
+
+// By its path's words, since the directory may be a link to another disk.
+std::string JournalBeside(const std::string& directory) {
+  std::error_code ignored;
+  const auto host = (std::filesystem::absolute(directory, ignored) / "../..").lexically_normal();
+  return HostDirectory(host.parent_path()).JournalPath();
+}
+
+Result<std::optional<JournalShare>> ReadJournalShare(const std::string& directory) {
+  const ShareId id{storage::ReadIdentity(directory).value_or(storage::Identity{}).journal_share};
+  if (id == ShareId{}) return std::optional<JournalShare>();
+  auto content = storage::detail::ReadJournal(JournalBeside(directory));
+  if (!content) return content.error();
+  if (auto share = content->shares.extract(id)) return std::optional(std::move(share.mapped()));
+  return storage::detail::RefusalWithoutJournal().Annotate("data directory " + directory);
+}
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,60 @@
+// The journal of a Host: what its start replays, and how a group gets on it. A host without
+// HostOptions::has_journal has one too, for as long as an earlier run has left shares in it.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "net/service/host.h"
+#include "net/service/host/directory.h"
+#include "storage/identity.h"
+#include "storage/journal/journal.h"
+
+namespace paxos::service::detail {
+
+class HostJournal {
+ public:
+  // Both must outlive it. `options.log` is not null.
+  HostJournal(const HostOptions& options, const HostDirectory& directory)
+      : options_(options), directory_(directory) {}
+
+  // Replays every group. One that cannot be opened is logged, and keeps its share.
+  Status Open(std::function<void(const Status&)> on_failure);
+  // Why the first of those could not.
+  [[nodiscard]] const Status& unreplayed() const { return unreplayed_; }
+  [[nodiscard]] Status failure() const { return journal_ ? journal_->failure() : lacks_room_; }
+
+  // ---- from any thread, for a group that is taken and does not run
+  // Replays the share that a failure has left, if there is one.
+  Status Replay(const std::string& group);
+  // Its directory is deleted, or has all.
+  void Forget(const std::string& group);
+  // Null if groups are not to attach.
+  [[nodiscard]] storage::detail::Journal* for_groups() const {
+    return options_.has_journal ? journal_.get() : nullptr;
+  }
+
+ private:
+  [[nodiscard]] Result<storage::Identity> IdentityOf(const std::string& group) const;
+  Status SetAsideIfUnneeded(const Status& damage, const std::vector<std::string>& groups) const;
+  Status ReplayFrom(storage::detail::JournalShares& shares, const std::string& group) const;
+  // Returns the last batch of its log.
+  Result<PersistSeq> OpenOnce(const std::string& group, const storage::Identity& identity,
+                              const storage::detail::JournalShare* share) const;
+
+  const HostOptions& options_;
+  const Log log_ = WithoutExceptions(options_.log);
+  const HostDirectory& directory_;
+  Status unreplayed_;
+  Status lacks_room_;  // to open the journal. Groups can then be deleted, but not started
+  std::unique_ptr<storage::detail::Journal> journal_;
+};
+
+// For who reads a group's directory without its host. None: the directory names no share, or its
+// identity is unreadable. kConflict: no journal beside it has that share.
+Result<std::optional<storage::detail::JournalShare>> ReadJournalShare(const std::string& directory);
+// Where its journal would be.
+std::string JournalBeside(const std::string& directory);
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,102 @@
+// One sync for the batches of all groups that wait (docs/internals/journal.md). This class is the
+// thread that writes. JournalWriter decides what a record holds, and Attachment is a group's side.
+//
+// Any thread may call it. The first failure ends all writing [D2].
+#pragma once
+
+#include <chrono>
+#include <condition_variable>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "paxos/threads.h"
+#include "storage/journal/journal_folder.h"
+#include "storage/worker.h"
+
+namespace paxos::storage::detail {
+
+struct JournalOptions {
+  std::string folder{};
+  std::uint64_t generation_bytes = std::uint64_t{32} << 20;
+  // [H1] After this time a generation is written anew from memory, in case the disk has damaged it.
+  std::chrono::milliseconds generation_time = std::chrono::minutes{10};
+  // These two are as in StorageOptions.
+  std::uint64_t free_bytes_min = 0;
+  std::chrono::milliseconds anchor_interval{1000};
+  // Once, on the journal's thread, after the groups were told.
+  std::function<void(const Status& why)> on_failure = [](const Status& /*why*/) {};
+};
+
+// Called on the journal's thread. They must not wait, nor call Attach or Leave.
+class JournalEvents {
+ public:
+  virtual ~JournalEvents() = default;
+  virtual void OnJournaled(PersistSeq seq, Duration sync_time) = 0;
+  // What the group does not flush soon is copied into the next generation.
+  virtual void OnGenerationEnding() = 0;
+  virtual void OnJournalFailed(const Status& why) = 0;
+};
+
+class Journal {
+ public:
+  // `content` is what ReadJournal has found, without the shares that are replayed. `files` must
+  // outlive the journal.
+  static Result<std::unique_ptr<Journal>> Open(JournalOptions options, JournalContent content,
+                                               FileSystem& files = FileSystem::Posix());
+  // After all groups have left. If it holds no share, its folder is removed.
+  ~Journal();
+
+  // Begins a share, and waits until that is durable.
+  Status Attach(ShareId id, const JournalShare& empty, JournalEvents& events);
+  // No event follows. The share stays until it is forgotten.
+  void Leave(ShareId id);
+
+  // As in JournalWriter.
+  void Add(ShareId id, JournaledBatch batch);
+  void PutFile(ShareId id, const std::string& name, std::string bytes);
+  void OnFlushed(ShareId id, PersistSeq seq);
+  void Forget(ShareId id);
+
+  [[nodiscard]] JournalShares SharesOf(ClusterId cluster) const;
+  [[nodiscard]] Status failure() const;
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  Journal(JournalOptions options, JournalContent content, FileSystem& files);
+  void Change(const std::function<void(JournalWriter&)>& change);
+
+  // ---- the journal's thread
+  void Work();
+  Status Write(JournalWriter::Scope scope);
+  Status WriteAnchor();
+  Status CheckSpace();
+  void Announce(const JournalRecord& record, Duration sync_time);
+  void Fail(const Status& why);
+
+  const JournalOptions options_;
+  FileSystem& files_;
+
+  mutable paxos::detail::Mutex mutex_;
+  std::condition_variable written_;
+  JournalWriter writer_ PAXOS_GUARDED_BY(mutex_);
+  std::uint64_t durable_ PAXOS_GUARDED_BY(mutex_) = 0;  // a record's number
+  bool is_woken_ PAXOS_GUARDED_BY(mutex_) = false;
+  Status failure_ PAXOS_GUARDED_BY(mutex_);
+
+  paxos::detail::Mutex groups_mutex_;  // held during events, so taken before a group's own
+  std::map<ShareId, JournalEvents*> groups_ PAXOS_GUARDED_BY(groups_mutex_);
+
+  // ---- the journal's thread
+  JournalFolder folder_;
+  Clock::time_point next_generation_{};
+  Clock::time_point next_anchor_ = Clock::time_point::max();
+  std::uint64_t space_checked_at_ = 0;  // appended bytes
+  ShareId last_warned_{};               // of this generation's end
+  std::uint64_t warned_ = 0;
+  Worker worker_{nullptr, "q-journal"};
+};
+
+}  // namespace paxos::storage::detail

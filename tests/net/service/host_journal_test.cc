@@ -1,0 +1,170 @@
+#include <gtest/gtest.h>
+
+#include <fstream>
+
+#include "net/service/admin.h"
+#include "storage/data_directory.h"
+#include "storage/witness.h"
+#include "tests/net/service/hosts.h"
+#include "tests/storage/spoiling.h"
+
+namespace paxos::service::host_journal_test {
+
+namespace fs = std::filesystem;
+
+// Host a has crashed. Each of its groups "one" and "two" had counted to 3.
+class HostJournalTest : public HostTest {
+ protected:
+  void SetUp() override {
+    host_options_.has_journal = true;
+    host_options_.directory = host_;
+    for (const char* group : {"one", "two"}) {
+      FoundGroup(group, "a");
+      ASSERT_TRUE(Eventually(
+          [&] { return At('a', group).AskForMembers().get()->levels.core == kCoreLevel; }));
+      for (const char* sum : {"1", "2", "3"}) ASSERT_EQ(Add('a', group), sum);
+    }
+    Files crashed;
+    ASSERT_TRUE(Eventually([&] { return (crashed = ReadFiles()) == ReadFiles(); }));
+    Close();
+    fs::remove_all(host_);
+    for (const auto& [path, bytes] : crashed) {
+      fs::create_directories(path.parent_path());
+      std::ofstream(path) << bytes;
+    }
+  }
+  using Files = std::map<fs::path, std::string>;
+  [[nodiscard]] Files ReadFiles() const {
+    Files files;
+    for (const auto& each : fs::recursive_directory_iterator(host_))
+      if (each.is_regular_file()) files[each.path()] = storage::spoiling::BytesOf(each.path());
+    return files;
+  }
+  void Close() {
+    groups_.clear();
+    hosts_.clear();
+  }
+  std::string StartAndAdd(const std::string& group) {
+    const Status started = StartGroup('a', group);
+    return started.ok() ? Add('a', group) : started.message();
+  }
+  ServiceOptions Alone() {
+    ServiceOptions options = OptionsOf('a');
+    options.directory = one_;
+    return options;
+  }
+  std::string AddAlone() {
+    const auto alone = Service::Start(Alone(), std::make_unique<Tally>());
+    return alone ? *(*alone)->Call("add").get() : MessageOf(alone);
+  }
+  Result<SalvageInfo> SalvageTo(const char* name, bool accepts_loss) {
+    return Salvage(Alone(), folder_ / name, [] { return std::make_unique<Tally>(); },
+                   {accepts_loss});
+  }
+
+  const fs::path host_ = folder_ / "host-a";
+  const fs::path one_ = host_ / "groups/one";
+  const fs::path journal_ = host_ / "groups.journal";
+};
+
+TEST_F(HostJournalTest, OpenReplaysAllGroupsAlsoWithoutTheOption) {
+  host_options_.has_journal = false;
+  EXPECT_EQ(StartAndAdd("two"), "4");
+  Close();
+  EXPECT_FALSE(fs::exists(journal_));
+  EXPECT_EQ(AddAlone(), "4");
+}
+
+TEST_F(HostJournalTest, N1_ADirectoryRunsAloneOnlyAfterAFlush) {
+  EXPECT_TRUE(Says(AddAlone(), "Host::FlushJournal"));
+  fs::copy(one_, host_ / "groups/a-copy", fs::copy_options::recursive);
+  EXPECT_EQ(Host::FlushJournal(host_options_), Status::Ok());
+  EXPECT_FALSE(fs::exists(journal_));
+  EXPECT_EQ(AddAlone(), "4");
+  EXPECT_TRUE(Says(Host::FlushJournal({.directory = one_}).message(), "no host's directory"));
+}
+
+TEST_F(HostJournalTest, AGroupThatIsAwayOrCannotOpenKeepsItsShare) {
+  fs::rename(one_, folder_ / "away");
+  fs::rename(host_ / "groups/two/anchor", folder_ / "anchor");
+  EXPECT_TRUE(
+      Says(Host::FlushJournal(host_options_).message(), "two: the journal is not replayed"));
+  EXPECT_TRUE(Says(StartAndAdd("two"), "anchor"));
+  EXPECT_EQ(HostOf('a').Delete("two"), Status::Ok());
+  fs::rename(folder_ / "away", one_);
+  EXPECT_EQ(StartAndAdd("one"), "4");
+  Close();
+  EXPECT_FALSE(fs::exists(journal_));
+}
+
+TEST_F(HostJournalTest, ExamineAndSalvageReadTheJournalAndChangeNothing) {
+  const Files before = ReadFiles();
+  const auto info = Examine(Alone(), std::make_unique<Tally>());
+  const auto saved = SalvageTo("first", false);
+  EXPECT_TRUE(ReadFiles() == before);
+  ASSERT_EQ(Host::FlushJournal(host_options_), Status::Ok());
+  EXPECT_EQ(info->chosen, Examine(Alone(), std::make_unique<Tally>())->chosen);
+  EXPECT_EQ(saved->end, SalvageTo("second", false)->end);
+}
+
+TEST_F(HostJournalTest, N1_ALostJournalRefusesItsGroupsAndNoOthers) {
+  fs::remove(journal_ / "anchor");
+  EXPECT_TRUE(Says(MessageOf(Open('a')), "move that folder away"));
+  fs::remove_all(journal_);
+  EXPECT_TRUE(Says(StartAndAdd("one"), "replace this server"));
+  EXPECT_TRUE(Says(MessageOf(Examine(Alone(), std::make_unique<Tally>())), "journal"));
+  EXPECT_TRUE(Says(MessageOf(SalvageTo("backup", false)), "may be missing"));
+  EXPECT_EQ(MessageOf(SalvageTo("backup", true)), "no error");
+  FoundGroup("three", "a");
+  EXPECT_EQ(Add('a', "three"), "1");
+}
+
+TEST_F(HostJournalTest, D2_AFailedJournalEndsTheHostAndLosesNothing) {
+  EXPECT_EQ(StartAndAdd("one"), "4");
+  other_ = [](std::string_view) { return "done"; };
+  EXPECT_EQ(StartAndAdd("two"), "4");
+  fs::rename(journal_, folder_ / "gone");
+  EXPECT_TRUE(Eventually([&] { return !At('a', "two").Call(std::string(30'000, 'x')).get(); }));
+  EXPECT_TRUE(Says(HostOf('a').Wait().message(), "the host's journal has failed"));
+  Close();
+  fs::create_directories(journal_ / "7");  // damage that no group suffers from
+  EXPECT_EQ(StartAndAdd("one"), "5");
+}
+
+TEST_F(HostJournalTest, SmallFilesReachTheDirectoryAtTheStop) {
+  FoundGroup("three", "ab");
+  for (const char host : {'a', 'b'}) ASSERT_TRUE(At(host, "three").Call("add").get());
+  ASSERT_EQ(*At('a', "three").Ask("sum").get(), "2");
+  const fs::path three = HostOf('a').DirectoryOf("three");
+  EXPECT_FALSE(fs::exists(three / "history") || fs::exists(three / "witnessed"));
+  Close();
+  EXPECT_TRUE(fs::exists(three / "history"));
+  EXPECT_EQ(storage::ReadWitnessed(three).durable.size(), 1U);
+}
+
+TEST_F(HostJournalTest, N1_AnOlderDirectoryIsRefusedAndTakesNothingFromTheRightOne) {
+  fs::rename(one_, folder_ / "right");
+  ASSERT_EQ(Init('a', "one", "a"), Status::Ok());
+  Close();
+  EXPECT_TRUE(Says(StartAndAdd("one"), "older than the host's journal"));
+  fs::remove_all(one_);
+  fs::rename(folder_ / "right", one_);
+  EXPECT_EQ(StartAndAdd("one"), "4");
+}
+
+TEST_F(HostJournalTest, AJournalOnAnotherDiskStaysThere) {
+  fs::rename(journal_, folder_ / "fast");
+  fs::create_directory_symlink(folder_ / "fast", journal_);
+  EXPECT_EQ(StartAndAdd("one"), "4");
+  Close();
+  EXPECT_TRUE(fs::is_symlink(journal_) && fs::is_empty(journal_));
+}
+
+TEST_F(HostJournalTest, ARefusedDeletionKeepsTheShare) {
+  fs::rename(one_, folder_ / "away");
+  EXPECT_FALSE(HostOf('a').Delete("one").ok());
+  fs::rename(folder_ / "away", one_);
+  EXPECT_EQ(StartAndAdd("one"), "4");
+}
+
+}  // namespace paxos::service::host_journal_test
