@@ -3,12 +3,14 @@
 #include <unistd.h>
 
 #include <deque>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "net/descriptors.h"
 #include "net/lookup.h"
 #include "net/peers/greeter.h"
+#include "net/peers/handshake_permit.h"
 #include "net/runtime.h"
 #include "net/socket.h"
 #include "net/streams/socket_stream.h"
@@ -60,6 +62,7 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
   int fd_ = -1;
   detail::Descriptor descriptor_;
   Timer deadline_;
+  std::optional<detail::HandshakePermit> permit_;
   std::unique_ptr<Greeter> greeter_;
 };
 
@@ -74,7 +77,11 @@ void Dial::Attempt::Begin() {
 void Dial::Attempt::OnFound(const Lookup::Found& found) {
   if (!found.has_value()) return FailToConnect(found.error().message());
   untried_.assign(found->begin(), found->end());
-  OnNoAnswer("no address to connect to");
+  const auto connect = [this] { OnNoAnswer("no address to connect to"); };
+  if (tls_ == nullptr || options_.is_urgent) return connect();
+  deadline_.SetAfter(options_.connect_time_max,
+                     [this] { FailToConnect("too many other handshakes wait for it"); });
+  permit_.emplace(runtime_, ShortText(address_), connect);
 }
 
 // Each address has its own time, since the first may be a hole that swallows everything. What fails
@@ -133,6 +140,7 @@ void Dial::Attempt::CloseSocket() {
 void Dial::Attempt::OnGreeted(Greeter& greeter, const Hello& theirs) {
   const auto self = shared_from_this();
   const auto finished = std::move(greeter_);
+  permit_.reset();
   std::exchange(events_, nullptr)->OnConnected(greeter.Take(), theirs);
 }
 
@@ -166,6 +174,7 @@ void Dial::Attempt::GiveUp() {
   deadline_.Cancel();
   greeter_.reset();
   lookup_.reset();
+  permit_.reset();
   CloseSocket();
 }
 

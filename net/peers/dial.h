@@ -43,6 +43,8 @@ struct DialOptions {
   std::shared_ptr<const Tls> tls{};
   // With `tls`: whether to connect again, plain, if the other side does not answer in TLS.
   bool falls_back_to_plain = false;
+  // With `tls`: it does not wait while the process has many handshakes with that address.
+  bool is_urgent = false;
 };
 
 class Dial {

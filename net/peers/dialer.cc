@@ -9,6 +9,12 @@ namespace {
 // A link that is lost sooner than this after its hello was no success: dialing again at once would
 // make two nodes that disagree about something spin.
 constexpr Duration kStable = std::chrono::seconds{1};
+// A refused handshake costs far more than a refused connection, and a host may refuse one for each
+// of its groups. So the pause is a quarter of the time since the first refusal, up to this. [N1] It
+// stays below ReplicaOptions::introductions_max, after which a group that starts there votes.
+constexpr Duration kPauseAfterHandshakeMax = std::chrono::seconds{1};
+// [N1] For the same reason, the dials of about the first second wait for no other handshakes.
+constexpr std::uint64_t kUrgentDials = 12;
 
 }  // namespace
 
@@ -29,6 +35,7 @@ void PeerDialer::Begin() { BeginAfter(Duration{0}); }
 void PeerDialer::BeginAfter(Duration delay) {
   const bool was_dialed = dialed_at_ != Instant{};
   const bool was_brief = was_dialed && Now() - dialed_at_ < kStable;
+  tls_fails_since_.reset();
   failures_ = was_brief ? failures_ + 1 : 0;
   Schedule(delay + NextDelay());
 }
@@ -40,8 +47,9 @@ void PeerDialer::Stop() {
 
 void PeerDialer::Schedule(Duration delay) {
   timer_.SetAfter(delay, [this] {
-    ++dials_;
-    dial_ = std::make_unique<Dial>(runtime_, address_, options_.dial, greeting_, *this);
+    DialOptions options = options_.dial;
+    options.is_urgent = ++dials_ <= kUrgentDials;
+    dial_ = std::make_unique<Dial>(runtime_, address_, options, greeting_, *this);
   });
 }
 
@@ -50,6 +58,8 @@ Duration PeerDialer::NextDelay() {
   Duration whole = options_.redial_first;
   for (std::uint32_t i = 1; i < failures_ && whole < options_.redial_last; ++i) whole *= 2;
   whole = std::min(whole, options_.redial_last);
+  if (tls_fails_since_)
+    whole = std::max(whole, std::min((Now() - *tls_fails_since_) / 4, kPauseAfterHandshakeMax));
   const auto count = static_cast<std::uint64_t>(whole.count());
   return Duration{static_cast<std::int64_t>(random_.Between(count / 2, count))};
 }
@@ -64,6 +74,10 @@ void PeerDialer::OnDialFailed(DialFailure how, const Status& why) {
   dial_.reset();
   ++dials_failed_;
   ++failures_;
+  if (why.code() != ErrorCode::kNotPermitted)
+    tls_fails_since_.reset();
+  else if (!tls_fails_since_)
+    tls_fails_since_ = Now();
   Schedule(NextDelay());
   if (how == DialFailure::kUnreachable) return events_.OnDialUnanswered(peer_, why);
   events_.OnDialRefused(peer_, how, why);
