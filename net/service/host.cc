@@ -121,6 +121,8 @@ class Host::Running {
     groups_->Stop();
     groups_->Wait();
     loop_.Join();
+    if (const Status left = journal_.Outcome(); !left.ok())
+      detail::WithoutExceptions(options_.log)(Severity::kWarning, left.message());
   }
   Running(const Running&) = delete;
   Running& operator=(const Running&) = delete;
@@ -328,7 +330,7 @@ void Host::Stop() { running_->groups().Stop(); }
 Status Host::Wait() {
   if (Status may = CheckMayWait(); !may.ok()) return may;
   running_->groups().Wait();
-  return running_->journal().failure();
+  return running_->journal().Outcome();
 }
 
 }  // namespace paxos::service

@@ -146,7 +146,8 @@ class Host {
   // started, and later ones are refused.
   void Stop();
   // Waits for Stop or a signal, and then until all groups have ended. If the journal fails, the
-  // host stops by itself, and this says why.
+  // host stops by itself, and this says why. It also fails if a group's directory still needs the
+  // journal.
   Status Wait();
 
  private:

@@ -85,9 +85,11 @@ Result<std::vector<NumberedBatch>> BatchesToReplay(const JournalShare& share,
   for (const JournaledBatch& batch : share.batches)
     if (batch.seq == persisted.next()) batches.push_back({++persisted, batch.records});
   if (persisted >= share.last) return batches;
-  return Status(ErrorCode::kDamaged,
-                "lost acknowledged data: neither the log nor the host's journal has batch " +
-                    ShortText(persisted.next()));
+  return Status(
+      ErrorCode::kDamaged,
+      "this server has lost acknowledged data: neither the log nor the host's journal has batch " +
+          ShortText(persisted.next()) +
+          ". Replace this server: Delete the group here, and then Join it");
 }
 
 }  // namespace paxos::storage::detail

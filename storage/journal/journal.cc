@@ -102,6 +102,9 @@ void Journal::Work() {
   const bool has_news = writer_.has_news();
   lock.unlock();
   const Clock::time_point now = Clock::now();
+  const bool checks_space =
+      now >= next_anchor_ ||
+      folder_.appended_bytes() >= space_checked_at_ + options_.generation_bytes / 32;
   Status status;
   if (now >= next_generation_ || folder_.appended_bytes() >= options_.generation_bytes)
     status = Write(JournalWriter::Scope::kAll);
@@ -109,7 +112,7 @@ void Journal::Work() {
     status = WriteAnchor();
   else if (has_news)
     status = Write(JournalWriter::Scope::kNews);
-  if (status.ok()) status = CheckSpace();
+  if (status.ok() && checks_space) status = CheckSpace();
   if (!status.ok()) return Fail(status);
   worker_.DoAt(std::min(next_anchor_, next_generation_), [this] { Work(); });
 }
@@ -146,10 +149,9 @@ Status Journal::WriteAnchor() {
   return written.ok() ? folder_.MoveAnchor(number) : written;
 }
 
-// Not before it has written a little, so a host on a nearly full disk can open, and delete groups.
+// Only after batches, so a host on a nearly full disk can open, and delete groups.
 Status Journal::CheckSpace() {
-  if (folder_.appended_bytes() < space_checked_at_ + options_.generation_bytes / 32)
-    return Status::Ok();
+  if (!std::exchange(has_new_batches_, false)) return Status::Ok();
   space_checked_at_ = folder_.appended_bytes();
   return CheckFreeSpace(files_, options_.folder, options_.free_bytes_min);
 }
@@ -159,7 +161,9 @@ void Journal::Announce(const JournalRecord& record, Duration sync_time) {
   const MutexLock lock(groups_mutex_);
   for (const auto& [id, share] : record.shares) {
     const auto group = share.batches.empty() ? groups_.end() : groups_.find(id);
-    if (group != groups_.end()) group->second->OnJournaled(share.last, sync_time);
+    if (group == groups_.end()) continue;
+    has_new_batches_ = true;
+    group->second->OnJournaled(share.last, sync_time);
   }
   const std::uint64_t eighth = options_.generation_bytes / 8;
   auto next = groups_.upper_bound(last_warned_);

@@ -94,6 +94,7 @@ class Journal {
   Clock::time_point next_generation_{};
   Clock::time_point next_anchor_ = Clock::time_point::max();
   std::uint64_t space_checked_at_ = 0;  // appended bytes
+  bool has_new_batches_ = false;        // since then
   ShareId last_warned_{};               // of this generation's end
   std::uint64_t warned_ = 0;
   Worker worker_{nullptr, "q-journal"};

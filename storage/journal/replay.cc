@@ -7,9 +7,10 @@ namespace paxos::storage::detail {
 
 Status RefusalWithoutJournal() {
   return {ErrorCode::kConflict,
-          "the end of its log is in the journal of a host that has not stopped cleanly. Put it "
-          "back into that host's directory, and open the host or call Host::FlushJournal. If that "
-          "journal is lost, replace this server"};
+          "the end of its log is in the journal of a host that has not stopped cleanly. Bring it "
+          "and that host's folder groups.journal together again, and open the host or call "
+          "Host::FlushJournal. If that journal is lost, replace this server: Delete the group "
+          "here, and then Join it"};
 }
 
 Status ReplayShare(const JournalShare& share, LevelDbStorage::Parts& parts) {

@@ -30,6 +30,10 @@ Status HostJournal::Open(std::function<void(const Status&)> on_failure) {
     if (!replayed.ok()) log_(Severity::kError, replayed.message());
     if (unreplayed_.ok()) unreplayed_ = replayed;
   }
+  for (const auto& [id, share] : content->shares)
+    log_(Severity::kWarning, "the journal keeps the end of the log of cluster " +
+                                 ShortText(share.cluster) +
+                                 ", until its directory is here and can be opened");
   if (!options_.has_journal && content->last_number == 0) return Status::Ok();
   auto opened = storage::detail::Journal::Open({.folder = folder,
                                                 .free_bytes_min = options_.free_bytes_min,
@@ -41,6 +45,20 @@ Status HostJournal::Open(std::function<void(const Status&)> on_failure) {
   else
     lacks_room_ = opened.error().WithMessage(opened.error().message() +
                                              ". Make room, and open the host again");
+  return Status::Ok();
+}
+
+Status HostJournal::Outcome() const {
+  if (!journal_) return lacks_room_;
+  if (Status failure = journal_->failure(); !failure.ok()) return failure;
+  const Result<std::vector<std::string>> groups = directory_.List();
+  if (!groups) return groups.error();
+  for (const std::string& group : *groups) {
+    if (journal_->SharesOf(ClusterIdOf(group)).empty()) continue;
+    return {ErrorCode::kIo,
+            "group " + group + " could not be flushed, so its directory still needs " +
+                directory_.JournalPath() + ". The next start or Host::FlushJournal tries again"};
+  }
   return Status::Ok();
 }
 
@@ -98,7 +116,7 @@ Status HostJournal::ReplayFrom(JournalShares& shares, const std::string& group) 
 Result<PersistSeq> HostJournal::OpenOnce(const std::string& group,
                                          const storage::Identity& identity,
                                          const JournalShare* share) const {
-  log_(Severity::kInfo, group + ": replaying the journal");
+  if (share != nullptr) log_(Severity::kInfo, group + ": replaying the journal");
   ServiceOptions options;
   FitToBudgets(options_, options);
   options.storage.journal_share = share;

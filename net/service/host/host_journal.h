@@ -23,7 +23,8 @@ class HostJournal {
   Status Open(std::function<void(const Status&)> on_failure);
   // Why the first of those could not.
   [[nodiscard]] const Status& unreplayed() const { return unreplayed_; }
-  [[nodiscard]] Status failure() const { return journal_ ? journal_->failure() : lacks_room_; }
+  // When all groups have ended: why the journal has failed, or which directory still needs it.
+  [[nodiscard]] Status Outcome() const;
 
   // ---- from any thread, for a group that is taken and does not run
   // Replays the share that a failure has left, if there is one.

@@ -167,4 +167,14 @@ TEST_F(HostJournalTest, ARefusedDeletionKeepsTheShare) {
   EXPECT_EQ(StartAndAdd("one"), "4");
 }
 
+TEST_F(HostJournalTest, AStopThatCannotFreeADirectorySaysSo) {
+  EXPECT_EQ(StartAndAdd("one"), "4");
+  fs::create_directory(one_ / "identity.new");
+  HostOf('a').Stop();
+  EXPECT_TRUE(Says(HostOf('a').Wait().message(), "group one could not be flushed"));
+  Close();
+  fs::remove(one_ / "identity.new");
+  EXPECT_EQ(StartAndAdd("one"), "5");
+}
+
 }  // namespace paxos::service::host_journal_test

@@ -270,8 +270,11 @@ TEST_F(JournalTest, D2_AFailedJournalEndsAllGroupsWhichThenFlushFromMemory) {
 }
 
 TEST_F(JournalTest, D2_ItKeepsTheReserveOfTheDisk) {
-  Start([](auto& options) { options.free_bytes_min = std::uint64_t{1} << 60; });
-  Write(0, 2000);
+  Start([](auto& options) {
+    options.free_bytes_min = std::uint64_t{1} << 60;
+    options.anchor_interval = {};
+  });
+  Write(0, 10);
   ASSERT_TRUE(loop_.RunUntil([&] { return events_[0].failed(); }));
   EXPECT_EQ(host_->journal->failure().reason(), ErrorReason::kDiskFull);
 }
