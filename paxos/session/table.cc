@@ -18,6 +18,12 @@ void AppendAnswered(const std::string& payload, std::string* out) {
   EncodeTo(std::pair<std::uint8_t, const std::string&>(kIndex, payload), out);
 }
 
+// A saved state may hold any number of milliseconds, and a Duration cannot.
+Duration SpanOfTtl(milliseconds ttl) {
+  constexpr milliseconds kCentury = std::chrono::hours{24 * 36525};
+  return std::clamp(ttl, milliseconds{}, kCentury);
+}
+
 Applied AppliedWith(const SessionResult& result) { return Applied{EncodeResult(result), {}}; }
 
 }  // namespace
@@ -276,7 +282,7 @@ void SessionTable::AddToIndexes(SessionId id, Session& session) {
   PAXOS_CHECK("X1", is_new, id, session.nonce);
   session.indexed = by_deadline_.emplace_hint(by_deadline_.end(), session.deadline, id);
   session.indexed_at = session.deadline;
-  session.lengthened_ttl = options_.drift.Lengthen(session.ttl);
+  session.lengthened_ttl = options_.drift.Lengthen(SpanOfTtl(session.ttl));
   by_id_[id] = &session;
   if (changed_) changed_->push_back(id);
   ++ttls_[session.ttl];
@@ -327,7 +333,7 @@ bool SessionTable::IsUnseen(SessionId session, std::uint64_t seq) const {
 void SessionTable::Renew(Session& session, LogTime log_time) {
   session.deadline = log_time + session.lengthened_ttl;
   const Duration later_by = session.deadline - session.indexed_at;
-  if (later_by < Duration{} || later_by > session.ttl / 4) MoveToDeadline(session);
+  if (later_by < Duration{} || later_by > SpanOfTtl(session.ttl / 4)) MoveToDeadline(session);
 }
 
 // The log's time never falls, so among sessions of one TTL the one renewed last is due last: the
