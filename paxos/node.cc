@@ -179,6 +179,11 @@ void Node::OnLinkDown(Instant now, NodeId peer) {
   if (TakesInput()) replica_->OnLinkDown(now, peer);
 }
 
+void Node::OnPings(Instant now, NodeId peer, detail::Pings pings) {
+  now_ = now;
+  if (TakesInput()) replica_->OnPings(now, peer, pings);
+}
+
 void Node::Campaign(Instant now) {
   now_ = now;
   if (TakesInput()) replica_->Campaign(now);

@@ -91,6 +91,8 @@ class Node final : public StorageEvents {
   void Read(Instant now, ReadId id);
   void OnLinkUp(Instant now, NodeId peer);
   void OnLinkDown(Instant now, NodeId peer);
+  // Internal, for links on a trunk: see Replica.
+  void OnPings(Instant now, NodeId peer, detail::Pings pings);
   // The machine was suspended: see Replica.
   void OnResume(Instant now);
   // What a peer's program understands, as it connects: its announced_levels() [U1].

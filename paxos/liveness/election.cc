@@ -49,13 +49,17 @@ void Election::OnLeaderHeard(Instant now, NodeId leader) {
 // followers from asking all at the same moment.
 void Election::OnLinkDown(Instant now, NodeId peer) {
   if (leader_ != peer) return;
+  deadline_ = deadline();
+  heard_ = std::min(now, heard_ + LeadersGrace());
   leader_.reset();
   const auto most = static_cast<std::uint64_t>(timeout_min_.count() / 4);
   const Duration wait{static_cast<std::int64_t>(random_.Below(most + 1))};
   deadline_ = std::min(deadline_, now + wait + handicap_);
 }
 
-bool Election::MissesLeader(Instant now) const { return !leader_ || now - heard_ >= timeout_min_; }
+bool Election::MissesLeader(Instant now) const {
+  return !leader_ || now - heard_ >= timeout_min_ + LeadersGrace();
+}
 
 void Election::StartPreVote(Instant now, const Ballot& ballot) {
   if (MissesLeader(now)) leader_.reset();
@@ -106,7 +110,8 @@ void Election::OnAck(Instant when, NodeId from) {
 bool Election::HasLostQuorum(const Membership& members, Instant now) const {
   return !members.HasQuorum([&](NodeId voter) {
     const auto ack = acks_.find(voter);
-    return ack != acks_.end() && now - ack->second <= timeout_max_;
+    return ack != acks_.end() &&
+           now - ack->second <= timeout_max_ + detail::GraceOf(ack->second, pings_.Until(voter));
   });
 }
 

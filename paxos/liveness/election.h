@@ -12,6 +12,7 @@
 
 #include "paxos/core/message.h"
 #include "paxos/core/quorum.h"
+#include "paxos/liveness/pings.h"
 #include "paxos/options.h"
 #include "paxos/random.h"
 #include "paxos/time.h"
@@ -21,6 +22,10 @@ namespace paxos {
 class Election {
  public:
   Election(const ReplicaOptions& options, Instant now);
+
+  // Internal. They lengthen the time-outs below.
+  [[nodiscard]] detail::PingedLinks& pings() { return pings_; }
+  [[nodiscard]] const detail::PingedLinks& pings() const { return pings_; }
 
   // ---- following
   // A message of a leader whose ballot this node respects.
@@ -32,11 +37,13 @@ class Election {
   // Nobody has led within sight for so long that a candidate deserves a chance.
   [[nodiscard]] bool MissesLeader(Instant now) const;
   // Every other follower has had the time to campaign.
-  [[nodiscard]] bool IsOverdue(Instant now) const { return now - heard_ > timeout_max_; }
+  [[nodiscard]] bool IsOverdue(Instant now) const {
+    return now - heard_ > timeout_max_ + LeadersGrace();
+  }
 
   // ---- campaigning
   // When to ask for pre-votes (again).
-  [[nodiscard]] Instant deadline() const { return deadline_; }
+  [[nodiscard]] Instant deadline() const { return deadline_ + LeadersGrace(); }
   // Asks whether `ballot` could win, and waits another time-out for what comes of it.
   void StartPreVote(Instant now, const Ballot& ballot);
   // The same, but returns the question to send: its round is raised by a nonce, which the answers
@@ -73,11 +80,14 @@ class Election {
     ar& Named("random", e.random_) & Named("deadline", e.deadline_) & Named("heard", e.heard_) &
         Named("leader", e.leader_) & Named("asked", e.asked_) & Named("wanted", e.wanted_) &
         Named("nonce", e.nonce_) & Named("yes", e.yes_) & Named("acks", e.acks_) &
-        Named("timed_out_campaigns", e.timed_out_campaigns_);
+        Named("timed_out_campaigns", e.timed_out_campaigns_) & Named("pings", e.pings_);
   }
 
  private:
   Duration RandomTimeout();
+  [[nodiscard]] Duration LeadersGrace() const {
+    return leader_ ? detail::GraceOf(heard_, pings_.Until(*leader_)) : Duration{};
+  }
 
   Membership founders_;  // only for compat/fixed_members.cc: no decision of a replica rests on it
   NodeId self_;
@@ -96,6 +106,7 @@ class Election {
   Votes yes_;
   std::map<NodeId, Instant> acks_;         // while leading
   std::uint32_t timed_out_campaigns_ = 0;  // in a row, since somebody led
+  detail::PingedLinks pings_;
 };
 
 }  // namespace paxos

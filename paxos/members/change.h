@@ -88,7 +88,7 @@ inline constexpr const char* kHandOverFailedWords = "a handover has just failed"
 // What a leader has heard from a member. Other nodes know none of this.
 struct MemberHealth {
   Slot chosen{};          // how far its log is
-  Duration silent_for{};  // since its last answer to a heartbeat
+  Duration silent_for{};  // since its last answer to a heartbeat, or a ping that stands for one
   bool is_ready = false;  // it answers, and its log keeps up
   friend bool operator==(const MemberHealth&, const MemberHealth&) = default;
 };

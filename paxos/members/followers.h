@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 
+#include "paxos/liveness/pings.h"
 #include "paxos/members/change.h"
 #include "paxos/options.h"
 #include "paxos/time.h"
@@ -22,6 +23,11 @@ class Followers {
     Seen& seen = seen_[node];
     seen = Seen{chosen, now, was_ready ? seen.ready_since : now, keeps_up};
   }
+  // Internal. Called after each ack, and when the pings of its host stop or go on.
+  void OnPings(NodeId node, const detail::PingedLinks& pings) {
+    if (const auto found = seen_.find(node); found != seen_.end())
+      found->second.grace = detail::GraceOf(found->second.heard, pings.Until(node));
+  }
   // Its connection has ended, or it has left.
   void OnGone(NodeId node) {
     if (const auto found = seen_.find(node); found != seen_.end()) found->second.keeps_up = false;
@@ -32,7 +38,7 @@ class Followers {
   [[nodiscard]] bool IsReady(Instant now, NodeId node) const {
     const auto found = seen_.find(node);
     return found != seen_.end() && found->second.keeps_up &&
-           now - found->second.heard <= silence_max_;
+           found->second.SilenceAt(now) <= silence_max_;
   }
   // Ready for so long that it is not likely to be on its way out again.
   [[nodiscard]] bool IsSteady(Instant now, NodeId node) const {
@@ -41,7 +47,7 @@ class Followers {
   [[nodiscard]] std::optional<MemberHealth> HealthOf(Instant now, NodeId node) const {
     const auto found = seen_.find(node);
     if (found == seen_.end()) return std::nullopt;
-    return MemberHealth{found->second.chosen, now - found->second.heard, IsReady(now, node)};
+    return MemberHealth{found->second.chosen, found->second.SilenceAt(now), IsReady(now, node)};
   }
 
   friend bool operator==(const Followers&, const Followers&) = default;
@@ -56,8 +62,12 @@ class Followers {
     Instant heard{};
     Instant ready_since{};
     bool keeps_up = false;
+    Duration grace{};
+    [[nodiscard]] Duration SilenceAt(Instant now) const {
+      return now - std::min(now, heard + grace);
+    }
     friend bool operator==(const Seen&, const Seen&) = default;
-    friend PAXOS_SERIALIZE(Seen, chosen, heard, ready_since, keeps_up);
+    friend PAXOS_SERIALIZE(Seen, chosen, heard, ready_since, keeps_up, grace);
   };
 
   Duration silence_max_;

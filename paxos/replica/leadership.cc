@@ -30,17 +30,40 @@ void Leadership::OnAck(const ReplicaView& view, Outbox& outbox, NodeId from,
   const bool keeps_up =
       then && can_vote && !is_held_up && message.chosen_prefix + view.options.alpha >= *then;
   followers.OnAck(view.now, from, message.chosen_prefix, keeps_up);
+  followers.OnPings(from, view.election.pings());
+  if (then && message.chosen_prefix < *then) heartbeats.EndRest(view.now);
   if (can_vote || view.configurations().newest().IsReadReplica(from))  // [M2]
     overworked.erase(from);
   else if (then && from != view.self() && view.level() >= kMembersLevel)
     overworked.insert(from);
-  const Duration round_trip = then ? view.now - heartbeats.WhenSent(message.round) : Duration{};
-  if (const Duration time = round_trip * 3 / 2; time > view.options.retransmit_interval)
-    far[from] = std::min(time, view.options.election_timeout_max);
-  else
-    far.erase(from);
+  // During a rest, a round for reads may have left long after the heartbeat that it counts as.
+  if (view.election.pings().empty() || heartbeats.IsTimed(message.round)) {
+    const Duration round_trip = then ? view.now - heartbeats.WhenSent(message.round) : Duration{};
+    if (const Duration time = round_trip * 3 / 2; time > view.options.retransmit_interval)
+      far[from] = std::min(time, view.options.election_timeout_max);
+    else
+      far.erase(from);
+  }
   reads.OnAck(from, message.round);
   reads.AnswerConfirmed(view, outbox);
+}
+
+bool Leadership::MayRest(const ReplicaView& view) {
+  const PingedLinks& pings = view.election.pings();
+  if (pings.empty() || view.options.read_lease > Duration{}) return false;
+  for (const NodeId node : view.everyone().voters())
+    if (node != view.self() && view.upgrade.ToldBy(node) && !pings.IsOnTrunk(node)) return false;
+  const Configuration& members = view.configurations().newest();
+  if (members.FindAny(MemberRole::kLearner) != nullptr ||
+      members.FindAny(MemberRole::kLeaving) != nullptr)
+    return false;
+  return view.voters().HasQuorum(
+      [&](NodeId node) { return node == view.self() || pings.IsHeard(node); });
+}
+
+void Leadership::OnPings(const ReplicaView& view, NodeId peer) {
+  followers.OnPings(peer, view.election.pings());
+  if (!MayRest(view)) heartbeats.EndRest(view.now);
 }
 
 Duration Leadership::TimeForVotes(const ReplicaView& view) const {

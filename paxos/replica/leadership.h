@@ -28,6 +28,11 @@ struct Leadership {
                               std::map<NodeId, PersistSeq> gossip);
   // A member has acknowledged a heartbeat of this ballot.
   void OnAck(const ReplicaView& view, Outbox& outbox, NodeId from, const HeartbeatAck& message);
+  // Pings can stand in for heartbeats (liveness/pings.h): a quorum's are heard, and no member is
+  // on a direct link.
+  [[nodiscard]] static bool MayRest(const ReplicaView& view);
+  // The pings of a peer's host have stopped or go on, or its link has ended.
+  void OnPings(const ReplicaView& view, NodeId peer);
   // The state machines lag too far for another such command (liveness/own_machine.h).
   [[nodiscard]] bool PushesBack(const ReplicaView& view, Urgency urgency) const;
   // How long the votes of a quorum may take, by the round trips of heartbeats; 0 on a near network.

@@ -164,6 +164,7 @@ void Replica::SendAccepts() {
     const Ballot ballot = proposer_.leading()->ballot;
     upgrade_.Note(*sending.entry);
     const Accept accept{ballot, sending.slot, learner_.prefix(), std::move(sending.entry)};
+    if (sending.to == NodeId{}) leadership_->heartbeats.OnCommitTold();
     if (sending.to == NodeId{})
       outbox_.SendToAll(everyone(), accept);
     else
@@ -236,7 +237,10 @@ void Replica::Learn(Slot slot, const SharedEntry& entry) {
       log_.OnComparison(view(), outbox_, MaySaveState() && !fetcher_.IsPulling());
     outbox_.Apply(std::move(delivery));
   }
-  if (IsLeading()) leadership_->reconfiguration.OnChosenUpTo(learner_.prefix());
+  if (IsLeading()) {
+    leadership_->reconfiguration.OnChosenUpTo(learner_.prefix());
+    leadership_->heartbeats.OnChosen(now_, learner_.prefix());
+  }
   if (configurations().newest().version != version) OnMembersChanged();
   AnswerReadsUpToPrefix();
 }
@@ -462,6 +466,7 @@ void Replica::OnHeartbeatDue() {
   if (proposer_.IsPromiseOverdue(now_)) AskForPromises();
   if (leader.reconfiguration.Settle(view(), leader.followers) && !handover_.IsUnderWay())
     handover_ = leader.succession.BeginIfDue(view(), leader.followers);
+  if (detail::Leadership::MayRest(view()) && !handover_.IsUnderWay()) leader.heartbeats.Rest(now_);
 }
 
 void Replica::On(NodeId from, const Heartbeat& message) {
@@ -628,6 +633,9 @@ void Replica::AskForVotes() {
 }
 
 void Replica::On(NodeId from, const PreVote& message) {
+  EndRest();  // the sender misses its leader
+  // If the sender was the leader, it has stepped down, which the pings of its host would hide.
+  if (election_.pings().IsHeard(from)) election_.OnLinkDown(now_, from);
   if (!MayVote()) return;  // [N2] a node in doubt would count on its promise
   const bool is_anothers_turn = grants_.held_back() && grants_.held_back()->node != from;
   const bool may_win = !doubt_ && !acceptor_.HasPromisedAbove(message.ballot) && !is_anothers_turn;
@@ -657,6 +665,7 @@ void Replica::OnLinkUp(Instant now, NodeId peer) {
   Advance(now);
   peers_.OnLinkUp(view(), outbox_, peer);
   log_checks_.SendSoon();
+  EndRest();
   if (IsHealing()) fetcher_.OnHeardWhileHealing(peer);  // [H1] it may be waiting to be asked too
   proposer_.SendAgainTo(configurations(), peer);
 }
@@ -666,10 +675,16 @@ void Replica::OnLinkDown(Instant now, NodeId peer) {
   upgrade_.OnPeerGone(peer);
   fetcher_.OnLinkDown(peer);
   if (handover_.to() == peer) handover_ = {};
-  if (IsLeading())
-    leadership_->followers.OnGone(peer);
-  else
-    election_.OnLinkDown(now_, peer);
+  election_.pings().OnLinkDown(now_, peer);
+  if (!IsLeading()) return election_.OnLinkDown(now_, peer);
+  leadership_->followers.OnGone(peer);
+  leadership_->OnPings(view(), peer);
+}
+
+void Replica::OnPings(Instant now, NodeId peer, detail::Pings pings) {
+  Advance(now);
+  election_.pings().On(now_, peer, pings);
+  if (IsLeading()) leadership_->OnPings(view(), peer);
 }
 
 // ---- reads ----------------------------------------------------------------------------------
@@ -731,6 +746,7 @@ void Replica::RaiseIfUnderstoodBy(const Membership& nodes) {
 ChangeAnswer Replica::ChangeMembers(Instant now, const MemberChange& change) {
   Advance(now);
   if (!IsLeading()) return {ChangeState::kNotLeader, "this node does not lead"};
+  EndRest();
   const auto progress = leadership_->reconfiguration.Ask(view(), leadership_->followers, change);
   if (progress.raise_with) RaiseIfUnderstoodBy(*progress.raise_with);
   if (progress.needs_slots && !handover_.IsUnderWay())
@@ -742,6 +758,7 @@ ChangeAnswer Replica::HandOver(Instant now, NodeId to) {
   Advance(now);
   if (const auto answer = handover_.Answer(view(), to)) return *answer;
   detail::Leadership& leader = *leadership_;
+  EndRest();
   if (const auto why_not = leader.succession.Objection(view(), leader.followers, to))
     return *why_not;
   handover_ = leader.succession.Begin(view(), leader.followers, to);
@@ -773,6 +790,7 @@ void Replica::OpenSlotsDuringChange() {
 void Replica::OnMembersChanged() {
   if (configurations().WasRemoved(options_.self)) return Leave();
   peers_.OnMembersChanged(view(), outbox_);
+  EndRest();
   if (IsLeading()) election_.Expect(everyone(), now_);
   if (IsLeading() && leadership_->waiting_raise)
     leadership_->waiting_raise = AwaitedMembers();  // [U1]

@@ -68,6 +68,8 @@ class Replica {
   void OnBacklog(const detail::OwnMachine& machine) { machine_ = machine; }
   void OnLinkUp(Instant now, NodeId peer);
   void OnLinkDown(Instant now, NodeId peer);
+  // Internal. For a link on a trunk: right after OnLinkUp, and at each change (liveness/pings.h).
+  void OnPings(Instant now, NodeId peer, detail::Pings pings);
   // The machine was suspended, so its clock may be off by kResumeErrorMax: a leader steps down, and
   // a granted read lease lasts longer. Before any other input with such a time.
   void OnResume(Instant now);
@@ -250,6 +252,9 @@ class Replica {
 
   // ---- leading and following
   void OnHeartbeatDue();
+  void EndRest() {
+    if (IsLeading()) leadership_->heartbeats.EndRest(now_);
+  }
   void On(NodeId from, const Heartbeat& message);
   [[nodiscard]] Slot PrefixToAcknowledge() const;
   void OnLeaderHeard(NodeId leader);
