@@ -4,12 +4,14 @@
 
 #include <atomic>
 #include <deque>
+#include <future>
 #include <iostream>
 #include <stdexcept>
 #include <thread>
 
 #include "bench/embedded_bench/tally.h"
 #include "net/clock.h"
+#include "net/service/certificates.h"
 #include "net/service/host.h"
 
 namespace {
@@ -27,9 +29,10 @@ T Must(paxos::Result<T> result) {
 
 class Counter final : public paxos::ServiceMachine {
  public:
+  [[nodiscard]] const std::atomic<std::uint64_t>& count() const { return count_; }
   paxos::CallOutcome Apply(const paxos::CallContext& /*context*/,
                            std::string_view /*call*/) override {
-    ++count_;
+    count_.store(count_.load() + 1, std::memory_order_relaxed);
     return {.reply = "ok"};
   }
   [[nodiscard]] std::string Answer(std::string_view /*question*/) const override {
@@ -42,7 +45,7 @@ class Counter final : public paxos::ServiceMachine {
   }
 
  private:
-  std::uint64_t count_ = 0;
+  std::atomic<std::uint64_t> count_ = 0;
 };
 
 // A lane has one call in flight. The callbacks of a group come one at a time.
@@ -62,6 +65,7 @@ struct Group {
   std::atomic<bool> is_loaded = false;
   std::atomic<long> lanes = 0, answered = 0, errors = 0;
   std::atomic<double> slowest_s = 0;
+  const std::atomic<std::uint64_t>* applied = nullptr;
   std::unique_ptr<Service> service;
 };
 
@@ -70,15 +74,38 @@ double Obey(const std::string& order, long lanes, Group& group) {
   if (order == "answered") return static_cast<double>(group.answered);
   if (order == "slowest") return group.slowest_s.exchange(0);
   if (order == "applied") return std::stod(Must(group.service->Ask("").get()));
+  if (order == "applied-here") return static_cast<double>(*group.applied);
   if (order == "stop") {
     while (group.lanes > 0) std::this_thread::sleep_for(std::chrono::milliseconds{1});
     return static_cast<double>(group.errors);
   }
-  if (order != "load-all" && !group.Leads()) return 0;
-  group.is_loaded = true;
+  if (order == "load-led" && !group.Leads()) return 0;
+  group.is_loaded = order != "call-all";
   group.lanes = lanes;
   for (long i = 0; i < lanes; ++i) group.Call(paxos::net::Now(), static_cast<std::uint64_t>(i));
   return 1;
+}
+
+void ForEachOnSomeThreads(std::size_t count, const std::function<void(std::size_t)>& work) {
+  std::atomic<std::size_t> next = 0;
+  std::vector<std::future<void>> threads(4);
+  for (std::future<void>& thread : threads)
+    thread = std::async(std::launch::async, [&] {
+      for (std::size_t i = next++; i < count; i = next++) work(i);
+    });
+  for (std::future<void>& thread : threads) thread.get();
+}
+
+void Certify(const std::string& folder) {
+  for (const char* name : {"h1", "h2", "h3"}) {
+    const paxos::Status issued =
+        paxos::service::IssueCertificate({.authority = folder + "/authority",
+                                          .holder = paxos::service::Holder::kHost,
+                                          .name = name,
+                                          .folder = folder + "/" + name,
+                                          .groups = {"*"}});
+    if (!issued.ok()) throw std::runtime_error(issued.message());
+  }
 }
 
 void Serve(const std::vector<std::string>& words) {
@@ -90,18 +117,24 @@ void Serve(const std::vector<std::string>& words) {
                                       .self = servers.at(std::stoul(words[0]) - 1)};
   options.groups_max = std::stoul(words[2]);
   options.has_journal = true;
+  if (words.size() > 9) options.tls = words[9] + "/h" + words[0];
   options.log = [](paxos::service::Severity severity, const std::string& line) {
     if (severity == paxos::service::Severity::kError) paxos::service::LogToStderr(severity, line);
   };
   const std::unique_ptr<Host> host = Must(Host::Open(options));
-  std::deque<Group> groups;
-  while (groups.size() < options.groups_max) {
-    const std::string name = std::to_string(groups.size());
-    if (const paxos::Status made = host->Init(name, servers); !made.ok())
+  paxos::service::ServiceOptions each{.call_timeout = std::chrono::minutes{1}};
+  // As docs/embed/groups.md advises.
+  if (options.groups_max > 200) each.tuning.age_check_interval = std::chrono::seconds{30};
+  std::deque<Group> groups(options.groups_max);
+  ForEachOnSomeThreads(groups.size(), [&](std::size_t i) {
+    const std::string name = std::to_string(i);
+    const paxos::Status made = host->Init(name, servers);
+    if (!made.ok() && made.reason() != paxos::ErrorReason::kExists)
       throw std::runtime_error(made.message());
-    groups.emplace_back().service = Must(
-        host->Start(name, std::make_unique<Counter>(), {.call_timeout = std::chrono::minutes{1}}));
-  }
+    auto counter = std::make_unique<Counter>();
+    groups[i].applied = &counter->count();
+    groups[i].service = Must(host->Start(name, std::move(counter), each));
+  });
   std::string order;
   for (long lanes = 0; std::cin >> order >> lanes;) {
     std::vector<double> numbers;
@@ -116,7 +149,8 @@ void Serve(const std::vector<std::string>& words) {
 }  // namespace
 
 int main(int argc, char** argv) try {
-  if (argc != 10)
+  if (argc == 3 && argv[1] == std::string("certify")) return Certify(argv[2]), 0;
+  if (argc != 10 && argc != 11)
     throw std::runtime_error("usage: NUMBER DIR GROUPS and six ports; see bench/groups");
   Serve({argv + 1, argv + argc});
   return 0;

@@ -6,6 +6,7 @@
 #include "net/peers/hello.h"
 #include "net/runtime.h"
 #include "net/streams/socket_stream.h"
+#include "net/trunk/channel.h"
 
 namespace paxos::net {
 namespace {
@@ -53,7 +54,7 @@ struct Connection::Frames final : StreamHandler,
     Status fed = input.Feed(bytes, *this);
     const bool is_first = !std::exchange(has_heard, true);
     if (fed.ok()) return;
-    socket->Close(is_first && BeginsTls(bytes) ? UnexpectedTls() : std::move(fed));
+    stream->Close(is_first && BeginsTls(bytes) ? UnexpectedTls() : std::move(fed));
   }
 
   bool TakeFrame(const Frame& frame) override {
@@ -61,15 +62,15 @@ struct Connection::Frames final : StreamHandler,
     if (is_batch) owner.SendBatches();
     Status status = is_batch ? detail::ReadBatchFrame(frame, input.limits(), *this)
                              : handler->OnFrame(owner, frame);
-    if (!status.ok()) socket->Close(std::move(status));
-    return socket->is_open();
+    if (!status.ok()) stream->Close(std::move(status));
+    return stream->is_open();
   }
 
   void OnClosed(const Status& why) override { handler->OnClosed(owner, why); }
 
   void Flush() override {
     if (items.empty()) return;
-    if (std::string* queue = socket->BeginSend())
+    if (std::string* queue = stream->BeginSend())
       detail::AppendBatchFrames(items_type, items_group, items, queue);
     items.clear();
     if (items.capacity() > 4 * std::size_t{paxos::detail::kBatchBytesMax}) items.shrink_to_fit();
@@ -79,6 +80,8 @@ struct Connection::Frames final : StreamHandler,
   Connection& owner;
   ConnectionHandler* handler = nullptr;
   std::shared_ptr<SocketStream> socket{};
+  std::shared_ptr<detail::Channel> channel{};
+  Stream* stream = nullptr;  // one of these two
   Timer greeting_end;
   FrameInput input{GreetingLimits()};
   bool has_heard = false;
@@ -90,9 +93,23 @@ struct Connection::Frames final : StreamHandler,
 Connection::Connection(Runtime& runtime, int fd, const ConnectionOptions& options)
     : options_(options), frames_(std::make_shared<Frames>(runtime, *this)) {
   frames_->socket = SocketStream::Open(runtime, fd, StreamOptionsOf(options));
-  socket().SetHandler(*frames_);
+  frames_->stream = frames_->socket.get();
   socket().LimitReads(kGreetingReadBytes);
-  frames_->greeting_end.SetAfter(options.greeting_time_max, [this] {
+  BeginGreeting();
+}
+
+Connection::Connection(Runtime& runtime, std::shared_ptr<detail::ChannelHandle> handle,
+                       std::shared_ptr<const Tls> tls, const ConnectionOptions& options)
+    : options_(options), frames_(std::make_shared<Frames>(runtime, *this)) {
+  frames_->channel = std::make_shared<detail::Channel>(runtime, std::move(handle), std::move(tls),
+                                                       StreamOptionsOf(options));
+  frames_->stream = frames_->channel.get();
+  BeginGreeting();
+}
+
+void Connection::BeginGreeting() {
+  frames_->stream->SetHandler(*frames_);
+  frames_->greeting_end.SetAfter(options_.greeting_time_max, [this] {
     if (is_open())
       Close(Status(ErrorCode::kTimeout, "no hello in time").WithReason(ErrorReason::kNoAnswer));
   });
@@ -100,20 +117,20 @@ Connection::Connection(Runtime& runtime, int fd, const ConnectionOptions& option
 
 Connection::~Connection() {
   frames_->greeting_end.Cancel();
-  socket().Abandon();
+  channel() != nullptr ? channel()->Abandon() : socket().Abandon();
 }
 
 void Connection::Admit(const FrameLimits& limits) {
   frames_->greeting_end.Cancel();
   frames_->input.SetLimits(limits);
-  socket().LimitReads(SocketStream::kUnlimited);
+  if (channel() == nullptr) socket().LimitReads(SocketStream::kUnlimited);
 }
 
 std::string* Connection::BeginSend() {
   frames_->Flush();
-  const bool is_full = socket().queued_bytes() >= options_.write_bytes_max;
+  const bool is_full = frames_->stream->queued_bytes() >= options_.write_bytes_max;
   if (is_full && options_.when_full == WhenFull::kDrop) return nullptr;
-  return socket().BeginSend();
+  return frames_->stream->BeginSend();
 }
 
 // A receiver would close the connection over a frame beyond its cap.
@@ -145,19 +162,20 @@ bool Connection::EndItem(std::size_t begin) {
 
 void Connection::CloseAfterFlush(Status why) {
   frames_->Flush();
-  socket().CloseAfterFlush(std::move(why));
+  frames_->stream->CloseAfterFlush(std::move(why));
 }
 
 SocketStream& Connection::socket() const { return *frames_->socket; }
+detail::Channel* Connection::channel() const { return frames_->channel.get(); }
 void Connection::SetHandler(ConnectionHandler& handler) { frames_->handler = &handler; }
-void Connection::Close(Status why) { socket().Close(std::move(why)); }
-bool Connection::is_open() const { return socket().is_open(); }
+void Connection::Close(Status why) { frames_->stream->Close(std::move(why)); }
+bool Connection::is_open() const { return frames_->stream->is_open(); }
 std::size_t Connection::queued_bytes() const {
-  return socket().queued_bytes() + frames_->items.size();
+  return frames_->stream->queued_bytes() + frames_->items.size();
 }
-const std::string& Connection::remote() const { return socket().remote(); }
-bool Connection::is_encrypted() const { return socket().is_encrypted(); }
-std::optional<Certified> Connection::certified() const { return socket().certified(); }
+const std::string& Connection::remote() const { return frames_->stream->remote(); }
+bool Connection::is_encrypted() const { return frames_->stream->is_encrypted(); }
+std::optional<Certified> Connection::certified() const { return frames_->stream->certified(); }
 
 void Connection::OnSocketClosed(std::function<void()> function) {
   socket().OnSocketClosed(std::move(function));

@@ -1,4 +1,4 @@
-// A stream of frames over one socket, for peers and clients alike.
+// A stream of frames over one socket, or over a channel of a trunk, for peers and clients alike.
 //
 // Out: Send queues a frame; the end of the turn, or Runtime::Flush, writes the whole queue with
 // one system call. In: one system call reads whatever is there, and each whole frame in it goes to
@@ -26,6 +26,10 @@ class Connection;
 class Runtime;
 class SocketStream;
 class Tls;
+namespace detail {
+class Channel;
+class ChannelHandle;
+}  // namespace detail
 
 // May call anything on the connection, and destroy it.
 class ConnectionHandler {
@@ -77,6 +81,9 @@ class Connection {
  public:
   // Takes over `fd`, a connected stream socket. Call SetHandler in the same callback.
   Connection(Runtime& runtime, int fd, const ConnectionOptions& options);
+  // Internal. `tls` is that of the channel's group, or null.
+  Connection(Runtime& runtime, std::shared_ptr<detail::ChannelHandle> handle,
+             std::shared_ptr<const Tls> tls, const ConnectionOptions& options);
   // Closes without a word to the handler; what is still queued is lost.
   ~Connection();
   Connection(const Connection&) = delete;
@@ -126,14 +133,16 @@ class Connection {
   // the right cluster is for the caller to check.
   [[nodiscard]] std::optional<Certified> certified() const;
 
-  // For net/: who sets up TLS.
+  // For net/: who sets up TLS. Only if there is no channel.
   [[nodiscard]] SocketStream& socket() const;
+  [[nodiscard]] detail::Channel* channel() const;
 
   // Runs when the socket is closed, which may be at once, or after this object is gone.
   void OnSocketClosed(std::function<void()> function);
 
  private:
   struct Frames;
+  void BeginGreeting();
   std::string* BeginSend();
   bool EndSend(std::string& queue, std::size_t begin) const;
   std::string* BeginItem(FrameType type, std::uint32_t group);

@@ -23,7 +23,7 @@ std::string OverloadedFrame(const Hello& by) {
 
 }  // namespace
 
-class Listener::Port final : public GreeterEvents {
+class Listener::Port final : public GreeterEvents, public std::enable_shared_from_this<Port> {
  public:
   Port(Runtime& runtime, const ListenerOptions& options, Greeting greeting, ListenerEvents& events)
       : runtime_(runtime), options_(options), greeting_(std::move(greeting)), events_(events) {}
@@ -42,6 +42,9 @@ class Listener::Port final : public GreeterEvents {
 
  private:
   void Greet(AcceptedSocket accepted);
+  void RouteChannels(ClusterId cluster);
+  void GreetChannel(std::shared_ptr<detail::ChannelHandle> channel);
+  Greeter& BeginGreeting(std::unique_ptr<Connection> connection);
   std::unique_ptr<Greeter> Forget(Greeter& greeter);
 
   Runtime& runtime_;
@@ -67,6 +70,7 @@ Status Listener::Port::Open() {
     const ClusterId cluster = greeting_.ours().cluster;
     Status added = options_.shared_port->Add(cluster, runtime_, socket_);
     if (added.ok()) routed_ = cluster;
+    if (added.ok() && cluster != detail::kTrunkCluster) RouteChannels(cluster);
     return added;
   }
   auto opened = ListeningSocket::Open(runtime_, listening);
@@ -79,12 +83,35 @@ void Listener::Port::Greet(AcceptedSocket accepted) {
   auto connection = std::make_unique<Connection>(runtime_, accepted.fd, options_.connection);
   connection->OnSocketClosed(std::move(accepted.on_closed));
   connection->socket().OfferTls(options_.tls);
-  auto greeter =
-      std::make_unique<Greeter>(std::move(connection), Side::kListener, greeting_, *this);
+  Greeter& greeter = BeginGreeting(std::move(connection));
   const bool admits_plain = accepted.is_from_loopback ? options_.admits_plain_from_loopback
                                                       : options_.admits_plain_from_afar;
-  if (options_.tls != nullptr && !admits_plain) greeter->RequireTls();
-  greeters_.emplace(greeter.get(), std::move(greeter));
+  if (options_.tls != nullptr && !admits_plain) greeter.RequireTls();
+}
+
+// A group with a certificate of its own may trust another authority than its host's trunks do.
+void Listener::Port::RouteChannels(ClusterId cluster) {
+  detail::ChannelRoutes::OnChannel take;
+  if (options_.tls == nullptr || options_.tls->is_of_host()) {
+    take = [weak = weak_from_this()](std::shared_ptr<detail::ChannelHandle> channel) {
+      if (const auto self = weak.lock()) self->GreetChannel(std::move(channel));
+    };
+  }
+  options_.shared_port->channels().Add(cluster, runtime_, options_.tls, std::move(take));
+}
+
+void Listener::Port::GreetChannel(std::shared_ptr<detail::ChannelHandle> channel) {
+  Greeter& greeter = BeginGreeting(std::make_unique<Connection>(runtime_, std::move(channel),
+                                                                options_.tls, options_.connection));
+  if (options_.tls != nullptr) greeter.RequireTls();
+}
+
+Greeter& Listener::Port::BeginGreeting(std::unique_ptr<Connection> connection) {
+  auto greeter =
+      std::make_unique<Greeter>(std::move(connection), Side::kListener, greeting_, *this);
+  Greeter& begun = *greeter;
+  greeters_.emplace(&begun, std::move(greeter));
+  return begun;
 }
 
 void Listener::Port::OnGreeted(Greeter& greeter, const Hello& theirs) {
@@ -94,6 +121,8 @@ void Listener::Port::OnGreeted(Greeter& greeter, const Hello& theirs) {
 
 void Listener::Port::OnGreetingFailed(Greeter& greeter, GreetingFailure how, const Status& why) {
   const auto finished = Forget(greeter);
+  // A host asks a lone server for a trunk, and then dials it directly.
+  if (finished->theirs().value_or(Hello{}).cluster == detail::kTrunkCluster) return;
   if (how == GreetingFailure::kWeRefused) events_.OnHelloRefused(*finished->theirs(), why);
   events_.OnGreetingFailed(finished->connection().remote(), why);
 }

@@ -181,6 +181,10 @@ void NodeLoop::OnLinkUp(NodeId peer) {
 // OnUnreachable says why, unless another connection takes its place.
 void NodeLoop::OnLinkDown(NodeId peer) { node_.OnLinkDown(Now(), peer); }
 
+void NodeLoop::OnPings(NodeId peer, paxos::detail::Pings pings) {
+  node_.OnPings(Now(), peer, pings);
+}
+
 GenesisDigest NodeLoop::Genesis() const {
   const ReplicaOptions& options = node_.replica().options();
   return GenesisOf(options.alpha, options.membership);

@@ -71,6 +71,7 @@ class NodeLoop : public TurnHandler, public PeerEvents {
   void OnEnvelope(const Envelope& envelope) override;
   void OnLinkUp(NodeId peer) override;
   void OnLinkDown(NodeId peer) override;
+  void OnPings(NodeId peer, paxos::detail::Pings pings) override;
   [[nodiscard]] GenesisDigest Genesis() const override;
   [[nodiscard]] paxos::detail::Instance OwnInstance() const override;
   void OnOtherInstance(NodeId peer) override;

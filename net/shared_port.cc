@@ -108,6 +108,7 @@ Status SharedPort::Add(ClusterId cluster, Runtime& runtime, std::weak_ptr<Listen
 }
 
 void SharedPort::Remove(ClusterId cluster) {
+  channels_.Remove(cluster);
   const std::lock_guard lock(mutex_);
   routes_.erase(cluster);
 }
@@ -151,6 +152,9 @@ Status SharedPort::Pass(const std::shared_ptr<Socket>& socket, ClusterId cluster
                                         std::to_string(options_.connections_max) +
                                         " connections, and takes no more"};
   }
+  if (*open_ >= affordable_ && (cluster != kTrunkCluster || *route.open >= options_.reserved))
+    return {ErrorCode::kOverloaded,
+            "this host keeps its last file descriptors for its groups: raise ulimit -n"};
   if (*route.waiting >= kWaitingSocketsMax)
     return {ErrorCode::kOverloaded, "too many connections wait for cluster " + ShortText(cluster)};
   socket->counts = {open_, route.open};

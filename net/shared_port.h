@@ -21,6 +21,7 @@
 #include "net/peers/hello.h"
 #include "net/peers/news.h"
 #include "net/streams/listening_socket.h"
+#include "net/trunk/channel_routes.h"
 
 namespace paxos::net::detail {
 
@@ -51,6 +52,10 @@ class SharedPort {
   // another one gets them.
   Status Add(ClusterId cluster, Runtime& runtime, std::weak_ptr<ListeningSocket> socket);
   void Remove(ClusterId cluster);
+  // The process has descriptors for only so many connections, whatever the options say.
+  void LimitTo(std::size_t connections) { affordable_ = connections; }
+  // For the channels of the trunks that come to this port.
+  [[nodiscard]] ChannelRoutes& channels() { return channels_; }
 
  private:
   struct Newcomer;
@@ -76,6 +81,8 @@ class SharedPort {
   std::shared_ptr<ListeningSocket> listening_;
   std::map<int, std::unique_ptr<Newcomer>> newcomers_;
   const Count open_ = NewCount();
+  std::atomic<std::size_t> affordable_ = SIZE_MAX;
+  ChannelRoutes channels_{{options_.connections_max, options_.reserved}};
   News warnings_{std::chrono::hours{1}};
   std::mutex mutex_;  // for the routes
   std::map<ClusterId, Route> routes_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "net/tls/tls.h"
+#include "net/trunk/channel.h"
 
 namespace paxos::net {
 namespace {
@@ -16,7 +17,7 @@ Status CheckOwnCertificate(const TcpTransportOptions& options) {
   const Certified self{
       .cluster = options.cluster, .role = Certified::Role::kServer, .node = options.self};
   const std::optional<Certified> named = options.tls->identity();
-  if (named == self) return Status::Ok();
+  if (named && detail::MayBeServer(*named, self.cluster, self.node)) return Status::Ok();
   return {ErrorCode::kInvalidArgument,
           "this is " + ShortText(self) + ", and it has " +
               (named ? "the certificate of " + ShortText(*named) : "no certificate") +
@@ -58,6 +59,7 @@ PeerDialerOptions TcpTransport::MakeDialerOptions() const {
   dialer.dial.connect_time_max = options_.connect_time_max;
   dialer.dial.connection = MakeConnectionOptions();
   dialer.dial.tls = options_.tls;
+  dialer.dial.trunks = options_.trunks;
   dialer.dial.falls_back_to_plain = options_.admits_plain;
   return dialer;
 }
@@ -122,16 +124,24 @@ void TcpTransport::NoteVoters() {
 void TcpTransport::SetPeerAddress(NodeId id, const Address& address) {
   options_.peers[id] = address;
   const auto peer = table_.peers.find(id);
-  const bool votes =
-      peer != table_.peers.end() && peer->second.listed.value_or(RosterEntry{}).votes;
-  List(id, {.address = address, .votes = votes});
+  const RosterEntry known =
+      peer != table_.peers.end() ? peer->second.listed.value_or(RosterEntry{}) : RosterEntry{};
+  List(id, {.address = address, .votes = known.votes, .name = known.name});
 }
 
 void TcpTransport::List(NodeId id, const RosterEntry& entry) {
   Peer& peer = table_.peers[id];
   if (peer.listed && peer.listed->address != entry.address) peer.refusal = Status::Ok();
   peer.listed = entry;
+  if (peer.link != nullptr) CloseIfOfAnotherHost(id);  // it may have come as a guest
   if (listener_ != nullptr) FitDialer(id);
+}
+
+bool TcpTransport::CloseIfOfAnotherHost(NodeId id) {
+  Connection& link = table_.peers.at(id).link->connection();
+  const Status named = hellos_.CheckHostOf(id, link.certified().value_or(Certified{}));
+  if (!named.ok()) link.Close(named);
+  return !named.ok();
 }
 
 void TcpTransport::Unlist(NodeId id) {
@@ -219,6 +229,7 @@ void TcpTransport::OnConfirmed(NodeId id, const Hello& theirs) {
   Peer& peer = table_.peers.at(id);
   if (const Status same = installation_.NoteIfStranger(theirs); !same.ok())
     return peer.link->connection().Close(same);
+  if (CloseIfOfAnotherHost(id)) return;
   peer.greeted = theirs;
   if (installation_.MayWitness(id)) peer.known.Note(theirs);
   hellos_.OnConfirmed(id, theirs);
@@ -227,7 +238,10 @@ void TcpTransport::OnConfirmed(NodeId id, const Hello& theirs) {
   outbox_.spares().Reconsider();
   table_.events->OnPeerLevels(id, theirs.levels);
   if (theirs.version && !table_.removed.contains(id)) table_.events->OnPeerVersion(*theirs.version);
-  if (!std::exchange(peer.is_up, true)) table_.events->OnLinkUp(id);
+  if (std::exchange(peer.is_up, true)) return;
+  table_.events->OnLinkUp(id);
+  if (detail::Channel* channel = peer.link->connection().channel())
+    channel->WatchPings(std::bind_front(&PeerEvents::OnPings, table_.events, id));
 }
 
 // The newest connection of a peer replaces the one before, which may be half open for long.

@@ -29,6 +29,7 @@
 #include "net/peers/outbox.h"
 #include "net/peers/refusals.h"
 #include "net/peers/roster.h"
+#include "paxos/liveness/pings.h"
 #include "paxos/transport.h"
 
 namespace paxos::net {
@@ -79,6 +80,8 @@ class PeerEvents {
   [[nodiscard]] virtual paxos::detail::Instance OwnInstance() const { return {}; }
   // A server of another installation has spoken as `peer`, or at its address. Told at each try.
   virtual void OnOtherInstance(NodeId /*peer*/) {}
+  // Internal. For a link on a trunk, as Replica::OnPings.
+  virtual void OnPings(NodeId /*peer*/, paxos::detail::Pings /*pings*/) {}
 };
 
 struct TcpTransportOptions {
@@ -153,6 +156,8 @@ struct TcpTransportOptions {
   std::map<NodeId, std::uint32_t> witnessed_serials{};
   // As in ListenerOptions.
   detail::SharedPort* shared_port = nullptr;
+  // As in DialOptions.
+  std::shared_ptr<detail::Trunks> trunks{};
 };
 
 struct TcpTransportStats {
@@ -239,6 +244,7 @@ class TcpTransport final : public Transport,
 
   // ---- who is dialed
   void List(NodeId id, const RosterEntry& entry);
+  bool CloseIfOfAnotherHost(NodeId id);
   void Unlist(NodeId id);
   void NoteVoters();
   void FitDialer(NodeId id);

@@ -59,6 +59,12 @@ void Witness::Follow(Node& node, const std::map<NodeId, std::uint32_t>& serials,
   BeginWrite();
 }
 
+Instant Witness::NextWrite(Instant now) const {
+  if (!has_news_) return kNever;
+  const Instant soon = now + std::chrono::milliseconds{50};  // the last write may be under way
+  return std::max({soon, next_write_, is_urgent_ ? now : next_lazy_write_});
+}
+
 // As a leader, the node passes on what it is told here, also to members that come later.
 void Witness::CompareDurable(Node& node, NodeId peer) {
   const PersistSeq heard = node.replica().RememberedDurable(peer);

@@ -58,6 +58,8 @@ class Witness {
   // writes on another thread, so that a slow disk does not stop the loop. `serials` are those
   // that the transport has seen.
   void Follow(Node& node, const std::map<NodeId, std::uint32_t>& serials, Instant now);
+  // When Follow has something to write. kNever: all is written, or being written.
+  [[nodiscard]] Instant NextWrite(Instant now) const;
 
  private:
   void CompareDurable(Node& node, NodeId peer);

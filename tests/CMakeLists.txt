@@ -214,7 +214,7 @@ if(QUORATE_PROGRAMS)
     LABELS process ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONDONTWRITEBYTECODE=1")
   add_dependencies(process_test groups_bench)
   add_test(NAME BenchTest.X1_EachCallCountsOnceWhenAHostIsKilled COMMAND ${PROJECT_SOURCE_DIR}/bench/groups
-    --alone --groups 6 --c 12 --rounds 1 --secs 0.3 --dir ${CMAKE_CURRENT_BINARY_DIR})
+    --alone --tls --recovery --groups 6 --c 12 --rounds 1 --secs 0.3 --dir ${CMAKE_CURRENT_BINARY_DIR})
   set_tests_properties(BenchTest.X1_EachCallCountsOnceWhenAHostIsKilled PROPERTIES
     LABELS process ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONDONTWRITEBYTECODE=1")
   add_test(NAME BenchTest.AServerOnDiskIsRestartedAndReplacedUnderLoad

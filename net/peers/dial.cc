@@ -14,6 +14,7 @@
 #include "net/runtime.h"
 #include "net/socket.h"
 #include "net/streams/socket_stream.h"
+#include "net/trunk/trunks.h"
 
 namespace paxos::net {
 
@@ -41,6 +42,8 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
   void OnGreetingFailed(Greeter& greeter, GreetingFailure how, const Status& why) override;
 
  private:
+  void GreetOnChannel();
+  void DialDirectly();
   void OnFound(const Lookup::Found& found);
   void TryNext();
   void OnNoAnswer(const std::string& why);
@@ -53,9 +56,12 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
   Runtime& runtime_;
   const Address address_;
   const DialOptions options_;
-  const Greeting greeting_;
+  Greeting greeting_;
   DialEvents* events_;
-  std::shared_ptr<const Tls> tls_;  // null after the fallback
+  std::shared_ptr<const Tls> tls_;                  // null after the fallback
+  std::shared_ptr<detail::ChannelHandle> channel_;  // while its trunk is dialed
+  std::shared_ptr<detail::Bell> trunk_news_;
+  bool has_begun_anew_ = false;
   std::unique_ptr<Lookup> lookup_;
   Address tried_{};  // last
   std::deque<Address> untried_;
@@ -67,6 +73,27 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
 };
 
 void Dial::Attempt::Begin() {
+  channel_ = options_.trunks != nullptr ? options_.trunks->Open(address_, greeting_.ours().cluster)
+                                        : nullptr;
+  if (channel_ == nullptr) return DialDirectly();
+  trunk_news_ = std::make_shared<detail::Bell>(runtime_, [this] { GreetOnChannel(); });
+  channel_->Watch(trunk_news_);
+  GreetOnChannel();
+}
+
+// [N1] A hello that had waited for the trunk would look like that of an old disk.
+void Dial::Attempt::GreetOnChannel() {
+  if (channel_->awaits_trunk()) return;
+  trunk_news_->TurnOff();
+  // Greeting::known_levels tells only once, and a direct dial may follow.
+  if (greeting_.known_levels)
+    greeting_.known_levels = [levels = greeting_.known_levels()] { return levels; };
+  auto connection =
+      std::make_unique<Connection>(runtime_, std::move(channel_), tls_, options_.connection);
+  greeter_ = std::make_unique<Greeter>(std::move(connection), Side::kDialer, greeting_, *this);
+}
+
+void Dial::Attempt::DialDirectly() {
   if (IsNumeric(address_)) return OnFound(std::vector{address_});
   deadline_.SetAfter(options_.lookup_time_max,
                      [this] { FailToConnect("the name was not found in time"); });
@@ -149,6 +176,8 @@ void Dial::Attempt::OnGreetingFailed(Greeter& /*greeter*/, GreetingFailure how, 
   const auto finished = std::move(greeter_);
   switch (how) {
     case GreetingFailure::kBroken:
+      if (why == detail::TrunkIsOutdated() && !std::exchange(has_begun_anew_, true)) return Begin();
+      if (why == detail::NoTrunkThere()) return DialDirectly();
       if (options_.falls_back_to_plain && why == NoTlsAnswer()) return FallBackToPlain();
       return Fail(DialFailure::kUnreachable, why);
     case GreetingFailure::kWeRefused:
@@ -166,13 +195,16 @@ void Dial::Attempt::Fail(DialFailure how, const Status& why) {
   const auto self = shared_from_this();  // the callback that held it may be dropped by GiveUp
   DialEvents* const events = events_;
   GiveUp();
-  events->OnDialFailed(how, why.Annotate(ShortText(address_)));
+  const std::string where = ShortText(address_);  // which the dial of a trunk has said already
+  events->OnDialFailed(how, why.message().starts_with(where) ? why : why.Annotate(where));
 }
 
 void Dial::Attempt::GiveUp() {
   events_ = nullptr;
   deadline_.Cancel();
   greeter_.reset();
+  if (trunk_news_ != nullptr) trunk_news_->TurnOff();
+  channel_.reset();
   lookup_.reset();
   permit_.reset();
   CloseSocket();

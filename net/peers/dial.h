@@ -13,6 +13,9 @@
 namespace paxos::net {
 
 class Runtime;
+namespace detail {
+class Trunks;
+}
 
 enum class DialFailure : std::uint8_t {
   kUnreachable,  // nobody there, nobody answers, or closed before its hello
@@ -45,6 +48,9 @@ struct DialOptions {
   bool falls_back_to_plain = false;
   // With `tls`: it does not wait while the process has many handshakes with that address.
   bool is_urgent = false;
+
+  // Internal. If set, the connection is a channel of one of these, unless the other side has none.
+  std::shared_ptr<detail::Trunks> trunks{};
 };
 
 class Dial {

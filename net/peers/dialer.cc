@@ -10,8 +10,9 @@ namespace {
 // make two nodes that disagree about something spin.
 constexpr Duration kStable = std::chrono::seconds{1};
 // A refused handshake costs far more than a refused connection, and a host may refuse one for each
-// of its groups. So the pause is a quarter of the time since the first refusal, up to this. [N1] It
-// stays below ReplicaOptions::introductions_max, after which a group that starts there votes.
+// of its groups. On trunks, a thousand groups may dial a host that is down. So the pause is a
+// quarter of the time since the first failure, up to this with the attempt itself. [N1] It stays
+// below ReplicaOptions::introductions_max, after which a group that starts there votes.
 constexpr Duration kPauseAfterHandshakeMax = std::chrono::seconds{1};
 // [N1] For the same reason, the dials of about the first second wait for no other handshakes.
 constexpr std::uint64_t kUrgentDials = 12;
@@ -35,7 +36,7 @@ void PeerDialer::Begin() { BeginAfter(Duration{0}); }
 void PeerDialer::BeginAfter(Duration delay) {
   const bool was_dialed = dialed_at_ != Instant{};
   const bool was_brief = was_dialed && Now() - dialed_at_ < kStable;
-  tls_fails_since_.reset();
+  backs_off_since_.reset();
   failures_ = was_brief ? failures_ + 1 : 0;
   Schedule(delay + NextDelay());
 }
@@ -47,6 +48,7 @@ void PeerDialer::Stop() {
 
 void PeerDialer::Schedule(Duration delay) {
   timer_.SetAfter(delay, [this] {
+    attempt_began_ = Now();
     DialOptions options = options_.dial;
     options.is_urgent = ++dials_ <= kUrgentDials;
     dial_ = std::make_unique<Dial>(runtime_, address_, options, greeting_, *this);
@@ -58,8 +60,11 @@ Duration PeerDialer::NextDelay() {
   Duration whole = options_.redial_first;
   for (std::uint32_t i = 1; i < failures_ && whole < options_.redial_last; ++i) whole *= 2;
   whole = std::min(whole, options_.redial_last);
-  if (tls_fails_since_)
-    whole = std::max(whole, std::min((Now() - *tls_fails_since_) / 4, kPauseAfterHandshakeMax));
+  if (backs_off_since_) {
+    const Instant now = Now();
+    whole = std::max(whole, std::min((now - *backs_off_since_) / 4,
+                                     attempt_began_ + kPauseAfterHandshakeMax - now));
+  }
   const auto count = static_cast<std::uint64_t>(whole.count());
   return Duration{static_cast<std::int64_t>(random_.Between(count / 2, count))};
 }
@@ -74,10 +79,10 @@ void PeerDialer::OnDialFailed(DialFailure how, const Status& why) {
   dial_.reset();
   ++dials_failed_;
   ++failures_;
-  if (why.code() != ErrorCode::kNotPermitted)
-    tls_fails_since_.reset();
-  else if (!tls_fails_since_)
-    tls_fails_since_ = Now();
+  if (why.code() != ErrorCode::kNotPermitted && options_.dial.trunks == nullptr)
+    backs_off_since_.reset();
+  else if (!backs_off_since_)
+    backs_off_since_ = Now();
   Schedule(NextDelay());
   if (how == DialFailure::kUnreachable) return events_.OnDialUnanswered(peer_, why);
   events_.OnDialRefused(peer_, how, why);

@@ -26,8 +26,8 @@ class PeerDialerEvents {
 struct PeerDialerOptions {
   DialOptions dial{};
   // The first attempt comes at once, the next after a random time in [half, whole] of
-  // `redial_first`, which doubles each time up to `redial_last`. While TLS keeps failing, pauses
-  // grow further, to 1 s.
+  // `redial_first`, which doubles each time up to `redial_last`. While TLS keeps failing, and on a
+  // host with trunks, pauses grow further, to 1 s.
   Duration redial_first = std::chrono::milliseconds{10};
   Duration redial_last = std::chrono::milliseconds{200};
 };
@@ -66,8 +66,9 @@ class PeerDialer final : public DialEvents {
   PeerDialerEvents& events_;
   Timer timer_;
   std::unique_ptr<Dial> dial_;
+  Instant attempt_began_{};
   Instant dialed_at_{};  // when it last succeeded
-  std::optional<Instant> tls_fails_since_;
+  std::optional<Instant> backs_off_since_;
   std::uint32_t failures_ = 0;  // in a row
   std::uint64_t dials_ = 0;
   std::uint64_t dials_failed_ = 0;

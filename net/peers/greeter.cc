@@ -23,7 +23,12 @@ Status CheckIsServer(const std::optional<Certified>& shown, const Hello& hello) 
   }
   const Certified said{
       .cluster = hello.cluster, .role = Certified::Role::kServer, .node = hello.node};
-  if (*shown == said) return Status::Ok();
+  if (detail::MayBeServer(*shown, hello.cluster, hello.node)) return Status::Ok();
+  if (!shown->host.empty()) {
+    return Untrusted("the certificate of " + ShortText(*shown) +
+                     " was shown. It counts only for these groups, and only on a Host or for a "
+                     "client that sets ClientOptions::cluster");
+  }
   return Untrusted("the certificate of " + ShortText(*shown) + " came with the hello of " +
                    ShortText(said) + "; give each server its own certificate");
 }
@@ -72,9 +77,10 @@ Status Greeter::Authenticate(const Hello& hello) const {
   const bool must_be_server =
       side_ == Side::kDialer || hello.role == Role::kPeer || greeting_.check_certificate;
   if (!must_be_server) return Status::Ok();
-  const std::optional<Certified> shown = connection_->certified();
+  std::optional<Certified> shown = connection_->certified();
   Status status = CheckIsServer(shown, hello);
   if (!status.ok() || !shown || !greeting_.check_certificate) return status;
+  shown->node = hello.node;  // a host's certificate names none
   return greeting_.check_certificate(*shown);
 }
 

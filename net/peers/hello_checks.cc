@@ -140,9 +140,19 @@ Status HelloChecks::CheckRoomFor(NodeId id) const {
   return {ErrorCode::kOverloaded, "too many nodes are connected that are no members"};
 }
 
+Status HelloChecks::CheckHostOf(NodeId id, const Certified& theirs) const {
+  if (theirs.host.empty() || !table_.IsListed(id)) return Status::Ok();
+  const std::string name = table_.peers.at(id).listed.value_or(RosterEntry{}).name;
+  if (name == theirs.host) return Status::Ok();
+  return {ErrorCode::kNotPermitted, "the certificate of host " + theirs.host +
+                                        " came with the hello of the member " + name +
+                                        "; give each host its own certificate"};
+}
+
 // Never kForeign, which counts towards ending this process: only members have a say in that. Where
 // members change, the hello decides about every server of the cluster.
 Status HelloChecks::CheckCertified(const Certified& theirs, std::optional<NodeId> dialed) const {
+  if (Status named = CheckHostOf(theirs.node, theirs); !named.ok()) return named;
   if (theirs.cluster == options_.cluster && table_.MembersMayChange()) return Status::Ok();
   const std::string shown = "the certificate of " + ShortText(theirs) + " was shown";
   if (theirs.cluster != options_.cluster || !table_.peers.contains(theirs.node)) {

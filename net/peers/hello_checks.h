@@ -22,6 +22,8 @@ class HelloChecks {
   [[nodiscard]] Greeting MakeGreeting(std::optional<NodeId> dialed) const;
   [[nodiscard]] Hello Ours() const;
   [[nodiscard]] Status CheckRoomFor(NodeId id) const;
+  // A host may speak for a guest, and for the members that have its name.
+  [[nodiscard]] Status CheckHostOf(NodeId id, const Certified& theirs) const;
   void SendOurs(Connection& connection, const Levels& reader) const;
 
   // [N3] Tells the linked peers the id that this node has learned.

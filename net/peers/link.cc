@@ -18,7 +18,7 @@ PeerLink::PeerLink(std::unique_ptr<Connection> connection, NodeId peer, NodeId s
                    PeerLinkEvents& events)
     : connection_(std::move(connection)), peer_(peer), self_(self), group_(group), events_(events) {
   connection_->SetHandler(*this);
-  connection_->socket().Prefer();
+  if (connection_->channel() == nullptr) connection_->socket().Prefer();
 }
 
 void PeerLink::Hold(std::string payload) {

@@ -34,6 +34,7 @@ Roster RosterOf(const Replica& replica, const std::map<NodeId, Address>& given) 
     if (configurations.WasRemoved(member.node)) continue;
     RosterEntry entry = EntryOf(member, given);
     entry.votes = configurations.newest().IsVoter(member.node);
+    entry.name = member.name;
     roster.peers.try_emplace(member.node, entry);
   }
   // Whoever has this node's address is the member that it replaces, and does not listen there.

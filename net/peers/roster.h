@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 
 #include "net/address.h"
 #include "paxos/result.h"
@@ -21,6 +22,7 @@ struct RosterEntry {
   std::optional<Address> address{};  // none: it has to dial this node
   bool votes = false;                // only voters can find this node foreign
   Status bad_address{};              // why the address that it has as a member is of no use
+  std::string name{};                // only the host of this name may speak for it
 };
 
 struct Roster {

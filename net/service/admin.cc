@@ -8,6 +8,7 @@
 #include "net/service/admin/salvage.h"
 #include "net/service/admin/stored_state.h"
 #include "net/service/admin/verify.h"
+#include "net/service/client/shared_connections.h"
 #include "net/service/future.h"
 #include "net/service/names.h"
 #include "net/service/protocol.h"
@@ -63,8 +64,13 @@ Result<detail::BackupSource> SourceOf(const ClientOptions& options) {
   source.say = [&options](const std::string& line) {
     if (options.log) options.log(Severity::kInfo, line);
   };
+  if (options.shared != nullptr) {
+    source.dial.trunks = options.shared->trunks();
+    for (const std::string& host : options.shared->Hosts())
+      if (std::ranges::count(*servers, host) == 0) source.endpoints.push_back(host);
+  }
   if (!options.tls.empty()) {
-    const auto tls = net::Tls::Load(options.tls);
+    const auto tls = detail::TlsOfClient(options);
     if (!tls) return tls.error();
     source.dial.tls = *tls;
     source.cluster = (*tls)->identity().value_or(net::Certified{}).cluster;

@@ -9,8 +9,13 @@ namespace {
 
 // Only the owner can read the files.
 constexpr detail::FolderModes kIssuedModes{.folder = 0777, .file = 0600};
+// Well below what a handshake may have.
+constexpr std::size_t kUriBytesMax = 8192;
 
 net::Certified WhomItNames(const CertificateRequest& request) {
+  if (request.holder == Holder::kHost)
+    return {.role = net::Certified::Role::kServer, .host = request.name, .groups = request.groups};
+  if (!request.groups.empty()) return {.user = request.name, .groups = request.groups};
   const ClusterId cluster = ClusterIdOf(request.cluster);
   if (request.holder == Holder::kUser) return {.cluster = cluster, .user = request.name};
   NodeId node = FounderIdOf(request.cluster, request.name);
@@ -21,14 +26,43 @@ net::Certified WhomItNames(const CertificateRequest& request) {
   return {cluster, net::Certified::Role::kServer, node};
 }
 
+Status CheckRequest(const CertificateRequest& request) {
+  const bool lacks_name = request.name.empty() && request.holder != Holder::kJoiner;
+  const bool is_for_groups = !request.groups.empty() || request.holder == Holder::kHost;
+  if (request.authority.empty() || request.folder.empty() || lacks_name ||
+      (request.cluster.empty() && !is_for_groups))
+    return {ErrorCode::kInvalidArgument,
+            "a certificate needs authority, cluster, name and folder. One for many groups has "
+            "groups in place of cluster"};
+  if (!is_for_groups) return Status::Ok();
+  if (request.groups.empty() || !request.cluster.empty() ||
+      (request.holder != Holder::kHost && request.holder != Holder::kUser))
+    return {ErrorCode::kInvalidArgument,
+            "a certificate for many groups is for a host or a user, and has groups in place of "
+            "cluster"};
+  const net::Certified who = WhomItNames(request);
+  if (UriOf(who).size() > kUriBytesMax)
+    return {ErrorCode::kInvalidArgument,
+            "the groups take more than 8 KiB: use patterns such as shard-*"};
+  if (net::ParseCertifiedUri(UriOf(who)) == who) return Status::Ok();
+  return {ErrorCode::kInvalidArgument,
+          "no certificate can name " + ShortText(who) +
+              ": a name has up to 64 letters, digits and . _ - @, and a group has letters, digits "
+              "and . _ - + and may end in *"};
+}
+
+bool IsSameHolder(net::Certified there, const net::Certified& who) {
+  there.groups = who.groups;
+  return there == who;
+}
+
 }  // namespace
 
 Status IssueCertificate(const CertificateRequest& request) {
-  const bool lacks_name = request.name.empty() && request.holder != Holder::kJoiner;
-  if (request.authority.empty() || request.cluster.empty() || request.folder.empty() || lacks_name)
-    return {ErrorCode::kInvalidArgument, "a certificate needs authority, cluster, name and folder"};
+  if (Status checked = CheckRequest(request); !checked.ok()) return checked;
   const net::Certified who = WhomItNames(request);
-  if (const auto there = detail::CertifiedIn(request.folder); there && there != who) {
+  const auto there = detail::CertifiedIn(request.folder);
+  if (there && !IsSameHolder(*there, who)) {
     return {ErrorCode::kConflict, request.folder + " has the certificate of " + ShortText(*there) +
                                       ": give each server and user a folder of its own"};
   }
@@ -40,7 +74,18 @@ Status IssueCertificate(const CertificateRequest& request) {
                                       request.authority + ": check that path"};
   }
   if (Status made = authority.Exists() ? Status::Ok() : authority.Make(); !made.ok()) return made;
-  return authority.Issue(request.folder, {.who = who});
+  if (who.host.empty()) return authority.Issue(request.folder, {.who = who});
+  const std::string record = request.authority + "/issued-hosts/" + who.host;
+  if (!there && detail::IsThere(record)) {
+    return {
+        ErrorCode::kConflict,
+        "host " + who.host +
+            " has a certificate already, which could speak for a new host of that name. Renew it "
+            "in its folder, or choose another name. If nobody has its key any more, delete " +
+            record};
+  }
+  const Status issued = authority.Issue(request.folder, {.who = who});
+  return issued.ok() ? detail::PutFile(record, UriOf(who) + "\n", kIssuedModes) : issued;
 }
 
 }  // namespace paxos::service

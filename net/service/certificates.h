@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "paxos/result.h"
 
@@ -17,6 +18,8 @@ enum class Holder : std::uint8_t {
   kFounder,  // `name` is as in Founding::servers
   kJoiner,   // for one Join, in a new folder; `name` is not read
   kUser,     // a client; `name` has letters, digits and . _ - @
+  kHost,     // a Host, in all its `groups`; `name` is as in HostOptions::self, with the signs of a
+             // user
 };
 
 struct CertificateRequest {
@@ -28,10 +31,14 @@ struct CertificateRequest {
   std::string name{};
   // Gets ca.crt, tls.crt and tls.key. If it has a joiner's certificate, that is renewed.
   std::string folder{};
+  // For a host or a user, in place of `cluster`: the groups that it may use. Each is a name, or the
+  // beginning of names and a star, as "shard-*". A renewal may change them.
+  std::vector<std::string> groups{};
 };
 
 // A certificate is valid for two years, and the authority for twenty. To renew one, issue it again
-// into the same folder.
+// into the same folder. Nothing can be revoked, so the authority gives a host's name out only once:
+// a machine that replaces a host gets a new name, or that host's folder.
 Status IssueCertificate(const CertificateRequest& request);
 
 }  // namespace paxos::service

@@ -212,6 +212,7 @@ class Client {
   void BeginToClose();
 
  private:
+  friend class GroupsClient;
   friend class Subscription;
   class Running;
   enum class Effect : std::uint8_t { kNone, kMayGoOn };

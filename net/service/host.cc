@@ -1,7 +1,5 @@
 #include "net/service/host.h"
 
-#include <sys/resource.h>
-
 #include <algorithm>
 #include <csignal>
 #include <optional>
@@ -14,26 +12,16 @@
 #include "net/service/host/group_metrics.h"
 #include "net/service/host/groups.h"
 #include "net/service/host/host_journal.h"
+#include "net/service/host/host_network.h"
 #include "net/service/host/spread.h"
 #include "net/service/names.h"
 #include "net/service/server/server.h"
-#include "net/shared_port.h"
 #include "storage/files/table_files.h"
 
 namespace paxos::service {
 namespace {
 
 constexpr Duration kBetweenSpreads = std::chrono::seconds{1};
-// Of kDescriptorsPerGroup: what a group may have at each port, however full that is. Its own
-// servers come to both.
-constexpr std::size_t kConnectionsPerGroup = 5;
-// At the port for servers, beyond those.
-constexpr std::size_t kFurtherPeers = 128;
-// For the tables of all groups' logs.
-constexpr std::size_t kTableDescriptors = 64;
-// The host's own, and some for the program.
-constexpr std::size_t kOtherDescriptors =
-    2 * net::detail::kNewcomersMax + kFurtherPeers + kTableDescriptors + 128;
 
 Status CheckHostOptions(const HostOptions& options) {
   if (options.directory.empty())
@@ -61,33 +49,6 @@ Status CheckLeftToHost(const ServiceOptions& options) {
   return {ErrorCode::kInvalidArgument,
           "leave directory, tls, peer_listen, client_listen, stops_at_signals and io out of its "
           "ServiceOptions, since the host has them for all groups"};
-}
-
-std::size_t DescriptorsFor(const HostOptions& options, std::size_t groups) {
-  return groups * kDescriptorsPerGroup + options.clients_max + kOtherDescriptors;
-}
-
-void RaiseDescriptorLimit(std::size_t wanted) {
-  rlimit limit{};
-  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= wanted) return;
-  limit.rlim_cur = std::min<rlim_t>(wanted, limit.rlim_max);
-  ::setrlimit(RLIMIT_NOFILE, &limit);
-}
-
-// [D2] A group that cannot open a file has failed, so none is started that might take the last.
-Status CheckRoomForGroups(const HostOptions& options, std::size_t groups) {
-  if (groups > options.groups_max) {
-    return {ErrorCode::kOverloaded, "the host has its " + std::to_string(options.groups_max) +
-                                        " groups: raise HostOptions::groups_max"};
-  }
-  rlimit limit{};
-  const std::size_t needed = DescriptorsFor(options, groups);
-  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= needed) return Status::Ok();
-  return {ErrorCode::kOverloaded,
-          "with it the host may need " + std::to_string(needed) +
-              " file descriptors, and the process may have " + std::to_string(limit.rlim_cur) +
-              ". Each further group needs " + std::to_string(kDescriptorsPerGroup) +
-              ". Raise that limit (ulimit -n, or LimitNOFILE), or lower HostOptions::clients_max"};
 }
 
 Status CheckMayWait() {
@@ -135,9 +96,7 @@ class Host::Running {
         detail::WithoutExceptions(options_.log)(Severity::kError, why.message());
         groups_->Stop();
       });
-    const std::size_t peers_max = options_.groups_max * kConnectionsPerGroup + kFurtherPeers;
-    if (status.ok()) status = OpenPort(peers_, options_.peer_listen, peers_max);
-    if (status.ok()) status = OpenPort(clients_, options_.client_listen, options_.clients_max);
+    if (status.ok()) status = network_->Open();
     if (!status.ok()) return status;
     if (options_.stops_at_signals)
       loop_.runtime().OnSignals({SIGINT, SIGTERM}, [this](int /*signal*/) { groups_->Stop(); });
@@ -145,8 +104,7 @@ class Host::Running {
     loop_.Start([this](const std::exception_ptr& thrown) {
       if (thrown) std::rethrow_exception(thrown);
       next_spread_.reset();
-      peers_.reset();
-      clients_.reset();
+      network_.reset();
     });
     return Status::Ok();
   }
@@ -157,14 +115,15 @@ class Host::Running {
          {CheckMayWait(), detail::CheckGroupName(group), CheckLeftToHost(given)})
       if (!checked.ok()) return checked.WithoutEffect();
     detail::HostGroups::CheckRoom check_room;
-    if (use == Use::kServer) check_room = std::bind_front(CheckRoomForGroups, std::cref(options_));
-    const detail::HostedGroup::Ports ports{
-        .peers = &*peers_, .clients = &*clients_, .known_as = self_};
-    auto hosted = groups_->Take(
-        group, std::make_unique<detail::HostedGroup>(threads_, ports, journal_.for_groups()),
-        check_room);
-    if (!hosted) return hosted.error().WithoutEffect();
+    if (use == Use::kServer)
+      check_room = std::bind_front(&detail::HostNetwork::MakeRoomFor, &*network_);
     ServiceOptions options = OptionsOf(group, given);
+    auto hosted =
+        groups_->Take(group,
+                      std::make_unique<detail::HostedGroup>(
+                          group, threads_, network_->PortsFor(options.tls), journal_.for_groups()),
+                      check_room);
+    if (!hosted) return hosted.error().WithoutEffect();
     options.hosted = *std::move(hosted);
     if (use == Use::kFiles) return options;
     if (Status replayed = journal_.Replay(group); !replayed.ok()) return replayed.WithoutEffect();
@@ -192,17 +151,9 @@ class Host::Running {
   [[nodiscard]] detail::HostGroups& groups() { return *groups_; }
 
  private:
-  Status OpenPort(std::optional<net::detail::SharedPort>& port, const std::string& address,
-                  std::size_t connections_max) {
-    const net::detail::SharedPort::Options options{
-        *net::ParseAddress(address), connections_max, kConnectionsPerGroup,
-        std::bind_front(detail::WithoutExceptions(options_.log), Severity::kWarning)};
-    return port.emplace(loop_.runtime(), options).Open();
-  }
-
   [[nodiscard]] ServiceOptions OptionsOf(const std::string& group, ServiceOptions options) const {
     options.directory = directory_.PathOf(group);
-    if (!options_.tls.empty()) options.tls = options_.tls + "/" + group;
+    options.tls = network_->TlsFolderOf(group);
     options.trusts_network = options_.trusts_network;
     options.peer_listen = options_.peer_listen;
     options.client_listen = options_.client_listen;
@@ -218,23 +169,20 @@ class Host::Running {
 
   void SpreadLeaders() {
     next_spread_->SetAfter(kBetweenSpreads, [this] { SpreadLeaders(); });
-    std::map<std::string, MembersStatus> views;
-    for (auto& [group, metrics] : groups_->Measure())
-      if (metrics.facts.has_leader) views[group] = std::move(metrics.facts.members);
-    for (const auto& [group, to] : spread_.Plan(net::Now(), views)) groups_->HandOver(group, to);
+    for (const auto& [group, to] : spread_.Plan(net::Now(), groups_->Members()))
+      groups_->HandOver(group, to);
   }
 
   const HostOptions options_;  // with a log and both addresses
   const MemberInfo self_;
   detail::HostDirectory directory_;
   const std::unique_ptr<storage::detail::TableFiles> tables_ =
-      std::make_unique<storage::detail::TableFiles>(kTableDescriptors);
+      std::make_unique<storage::detail::TableFiles>(detail::kTableDescriptors);
   const std::shared_ptr<detail::HostThreads> threads_;
   const std::shared_ptr<detail::HostGroups> groups_ = std::make_shared<detail::HostGroups>();
   detail::HostJournal journal_{options_, directory_};
   net::detail::Loop loop_;  // for all below
-  std::optional<net::detail::SharedPort> peers_;
-  std::optional<net::detail::SharedPort> clients_;
+  std::optional<detail::HostNetwork> network_{std::in_place, loop_.runtime(), options_, self_};
   std::optional<net::Timer> next_spread_{std::in_place, loop_.runtime()};
   detail::LeaderSpread spread_;
 };
@@ -246,7 +194,7 @@ Result<std::unique_ptr<Host>> Host::Open(const HostOptions& options) {
   HostOptions whole = WithHostLog(options);
   if (whole.peer_listen.empty()) whole.peer_listen = self->peer_address;
   if (whole.client_listen.empty()) whole.client_listen = self->client_address;
-  RaiseDescriptorLimit(DescriptorsFor(options, options.groups_max));
+  detail::RaiseDescriptorLimit(options);
   try {
     auto running = std::make_unique<Running>(whole, *self);
     if (Status opened = running->Open(); !opened.ok()) return opened;

@@ -1,13 +1,13 @@
 // Many services in one process, on two ports and a few shared threads: the shards of a store,
-// for example. Each is a *group*: a cluster with its own name, state machine, members, directory
-// and certificates. docs/embed/groups.md begins with a whole program.
+// for example. Each is a *group*: a cluster with its own name, state machine, members
+// and directory. docs/embed/groups.md begins with a whole program.
 //
 //   auto host = *Host::Open({.directory = "data", .self = "a=10.0.0.1:7101,10.0.0.1:7201"});
 //   host->Init("shard-1", {"a=...", "b=...", "c=..."});                       once
 //   auto shard = *host->Start("shard-1", std::make_unique<Shop>());           a Service
 //
-// A client names the group in ClientOptions::cluster. The other members of a group may be on hosts,
-// or be lone services.
+// A GroupsClient (groups_client.h) calls all groups, and a Client the one in
+// ClientOptions::cluster. The other members of a group may be on hosts, or be lone services.
 //
 // Any thread may call a host. Only Stop and metrics do not wait, so only these two may be called by
 // a callback or a state machine.
@@ -33,7 +33,9 @@ struct HostOptions {
   // SIGINT and SIGTERM stop the host. No other host or service of the process may ask for this.
   bool stops_at_signals = false;
 
-  // Has a folder for each group, with the group's name, as ServiceOptions::tls describes it.
+  // The folder that IssueCertificate made for this host, with Holder::kHost. A folder in it that
+  // has a group's name gives that group a certificate of its own, as ServiceOptions::tls does, and
+  // direct links in place of trunks. If all groups have one, the host needs none.
   std::string tls{};
   // These three are as in ServiceOptions.
   bool trusts_network = false;
@@ -49,7 +51,9 @@ struct HostOptions {
   // connections for each, and 128 more, so raise it if many groups have over six members.
   std::size_t groups_max = 128;
   // Open connections of clients, to all groups together. More are refused, unless their group has
-  // fewer than five.
+  // fewer than five, and the process has kDescriptorsPerGroup for each group. A GroupsClient has
+  // one, and in it a channel for each group that it uses. A group takes so many channels, and the
+  // host 64 times as many.
   std::size_t clients_max = 2048;
 
   // Each group gets this divided by `groups_max` as its StorageOptions::write_buffer_bytes: at
@@ -82,7 +86,7 @@ struct HostOptions {
   bool has_journal = false;
 };
 
-// The most file descriptors that a group needs. An idle one has about 9.
+// The most file descriptors that a group needs. On trunks, 16 are enough.
 inline constexpr std::size_t kDescriptorsPerGroup = 32;
 
 // The threads, ports and directory that many groups share.

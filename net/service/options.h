@@ -23,6 +23,7 @@ namespace paxos::service {
 namespace detail {
 class HostedGroup;
 class NearPort;
+class SharedConnections;
 }  // namespace detail
 
 // For a call that may wait for ever.
@@ -154,7 +155,8 @@ struct ClientOptions {
   // A folder that IssueCertificate made for a user.
   std::string tls{};
   // The name that the cluster must have. Empty: it keeps to the first one that answers. The
-  // servers of a Host need the name of the group here, unless the certificate says it.
+  // servers of a Host need the name of the group here, unless both sides have certificates for this
+  // group alone.
   std::string cluster{};
 
   // A call or a question fails if it has no answer after so long.
@@ -176,6 +178,8 @@ struct ClientOptions {
 
   // Internal: set by a Service for its own calls.
   std::shared_ptr<detail::NearPort> near_port{};
+  // Internal: set by a GroupsClient, and by a Host.
+  std::shared_ptr<detail::SharedConnections> shared{};
 };
 
 }  // namespace paxos::service

@@ -100,13 +100,13 @@ Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options, c
   std::string servers = setup.self.client_address;
   for (const std::string& more : {options.client_listen, setup.ClientAddressesOfOthers()})
     if (!more.empty()) servers += "," + more;
-  const ClientOptions own{.servers = servers,
-                          .tls = options.tls,
-                          .timeout = options.call_timeout,
-                          .log = detail::WithoutExceptions(options.log),
-                          .io = options.io,
-                          .on_session = options.on_session,
-                          .near_port = service->server_->near_port()};
+  ClientOptions own = detail::OwnClientOptions(options);
+  own.servers = servers;
+  own.timeout = options.call_timeout;
+  own.log = detail::WithoutExceptions(options.log);
+  own.io = options.io;
+  own.on_session = options.on_session;
+  own.near_port = service->server_->near_port();
   if (Status opened = service->Open(own, setup.cluster); !opened.ok()) return opened;
   service->server_->Start(
       [self = service.get(), io = options.io, tell = options.on_end](const Status& why) {

@@ -51,8 +51,9 @@ class Service final : public Client {
   // Stop first, and let the service end.
   ~Service() override;
 
-  // At most a tenth of a second old. It does not wait, also not for a state machine that hangs.
-  // Once the service has ended, for whatever reason, the role is kFailed.
+  // It shows a change within a tenth of a second. In an idle group of a Host, the times and ages in
+  // it may be a second old. It does not wait, also not for a state machine that hangs. Once the
+  // service has ended, for whatever reason, the role is kFailed.
   [[nodiscard]] NodeStatus status() const;
   // As fresh, in Prometheus' text format, for the program's own /metrics.
   [[nodiscard]] std::string metrics() const;

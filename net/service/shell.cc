@@ -19,7 +19,8 @@ constexpr Duration kLastAnswersTime = std::chrono::milliseconds{100};
 constexpr Duration kBetweenLooksForFork = std::chrono::milliseconds{100};
 
 // Turns come at least this often, so that a loop that hangs differs from one that is idle.
-constexpr Duration kBetweenTurnsMax = std::chrono::seconds{1};
+// A slow heartbeat comes a little sooner, and saves that turn.
+constexpr Duration kBetweenTurnsMax = paxos::detail::kRestMax * 6 / 5;
 constexpr detail::HangWatch::Work kNextTurn{
     "turn",
     "Something blocks its thread, or nobody runs its io_context: a debugger shows which. A restart "
@@ -82,7 +83,7 @@ Shell::Shell(net::Runtime& runtime, ShellOptions options, storage::LevelDbStorag
       hangs_("the loop", options_.log, options_.watchers) {
   PAXOS_CHECK("SHELL", options_.log && options_.on_end);
   witness_.WriteThrough(disk.journaled_files());
-  if (options_.tls == nullptr) return;
+  if (options_.tls == nullptr || options_.tls->is_of_host()) return;  // a host watches its own
   certificates_.emplace(runtime, options_.tls, options_.tls_folder, options_.log,
                         options_.on_tls_reload);
 }
@@ -164,7 +165,11 @@ Instant Shell::OnTurn(Instant now) {
     next_look_for_fork_ = now + kBetweenLooksForFork;
     fork_note_.Follow(status());
   }
-  return now + kBetweenTurnsMax;
+  const Instant latest = std::min(now + kBetweenTurnsMax, witness_.NextWrite(now));
+  // Checks of the state's age have no timer, and slow heartbeats may be too few for them.
+  const Duration check = options_.age_check_interval.value_or(kBetweenTurnsMax);
+  if (node.failed() || check >= paxos::detail::kRestMax) return latest;
+  return std::min(latest, now + std::max(check, node.replica().options().heartbeat_interval));
 }
 
 void Shell::FollowWitness(Instant now) {

@@ -1,5 +1,7 @@
 #include "net/streams/socket_stream.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -123,6 +125,10 @@ void SocketStream::ResumeReading() {
 }
 
 // ---- out ------------------------------------------------------------------------------------
+
+void SocketStream::LimitUnsent(int bytes) const {
+  ::setsockopt(fd_, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof bytes);
+}
 
 std::string* SocketStream::BeginSend() {
   if (stage_ != Stage::kOpen) return nullptr;

@@ -19,7 +19,9 @@
 
 namespace paxos::net {
 
-class SocketStream final : public Flushable, public std::enable_shared_from_this<SocketStream> {
+class SocketStream final : public Stream,
+                           public Flushable,
+                           public std::enable_shared_from_this<SocketStream> {
  public:
   static constexpr std::size_t kUnlimited = std::numeric_limits<std::size_t>::max();
 
@@ -30,7 +32,7 @@ class SocketStream final : public Flushable, public std::enable_shared_from_this
   SocketStream(const SocketStream&) = delete;
   SocketStream& operator=(const SocketStream&) = delete;
 
-  void SetHandler(StreamHandler& handler) { handler_ = &handler; }
+  void SetHandler(StreamHandler& handler) override { handler_ = &handler; }
   // The handler is not called any more, and the stream closes unless it is being flushed.
   void Abandon();
   // Runs when the socket is closed, which may be at once.
@@ -44,24 +46,27 @@ class SocketStream final : public Flushable, public std::enable_shared_from_this
 
   // How much one read takes at most.
   void LimitReads(std::size_t bytes) { read_bytes_max_ = bytes; }
+  // The kernel takes no more while it has so much that it has not sent.
+  void LimitUnsent(int bytes) const;
   // It does not wait in line behind a crowd of other sockets (Descriptor::Prefer).
   void Prefer() { descriptor_.Prefer(); }
-  void PauseReading() { is_paused_ = true; }
-  void ResumeReading();
+  void PauseReading() override { is_paused_ = true; }
+  void ResumeReading() override;
 
-  std::string* BeginSend();
+  std::string* BeginSend() override;
   void Flush() override;
 
-  void Close(Status why);
-  void CloseAfterFlush(Status why);
+  void Close(Status why) override;
+  void CloseAfterFlush(Status why) override;
 
-  [[nodiscard]] bool is_open() const { return stage_ == Stage::kOpen; }
-  [[nodiscard]] std::size_t queued_bytes() const {
+  [[nodiscard]] bool is_open() const override { return stage_ == Stage::kOpen; }
+  [[nodiscard]] std::size_t queued_bytes() const override {
     return queue_.size() + sealed_.size() - written_;
   }
-  [[nodiscard]] const std::string& remote() const { return remote_; }
-  [[nodiscard]] bool is_encrypted() const { return tls_ != nullptr; }
-  [[nodiscard]] std::optional<Certified> certified() const;
+  [[nodiscard]] const std::string& remote() const override { return remote_; }
+  [[nodiscard]] bool is_encrypted() const override { return tls_ != nullptr; }
+  [[nodiscard]] std::optional<Certified> certified() const override;
+  [[nodiscard]] bool IsTlsOutdated() const { return tls_ != nullptr && tls_->IsOutdated(); }
 
  private:
   // kDraining: the handler was told the end; queued bytes still leave, what comes in is thrown

@@ -112,7 +112,9 @@ Result<std::string> AlternativeNamesOf(const CertificateOrder& order) {
 // A server also dials, so its certificate is good for both ends of a connection.
 Draft DraftOf(const CertificateOrder& order, const std::string& names) {
   const bool is_server = order.who.role == Certified::Role::kServer;
-  return {.common_name = is_server ? "Quorate node " + ShortText(order.who.node) : order.who.user,
+  const std::string server =
+      order.who.host.empty() ? "Quorate node " + ShortText(order.who.node) : order.who.host;
+  return {.common_name = is_server ? server : order.who.user,
           .life = order.life,
           .extensions = {{NID_basic_constraints, "critical,CA:FALSE"},
                          {NID_key_usage, "critical,digitalSignature"},

@@ -28,7 +28,11 @@ Status NoTlsAnswer() {
 }
 
 TlsSession::TlsSession(const Tls& tls, End end, std::string* wire)
-    : end_(end), wire_(wire), ssl_(SSL_new(tls.context().openssl.get())) {
+    : tls_(tls.shared_from_this()),
+      loads_(tls.loads()),
+      end_(end),
+      wire_(wire),
+      ssl_(SSL_new(tls.context().openssl.get())) {
   BIO* const bio = ssl_ != nullptr ? NewBio() : nullptr;
   if (bio == nullptr) {
     stage_ = Stage::kOver;
@@ -107,8 +111,16 @@ Status TlsSession::ShakeHands() {
     return Fail({ErrorCode::kNotPermitted, "TLS: the other side's handshake is over 64 KiB"});
   if (result != 1) return Status::Ok();
   stage_ = Stage::kEstablished;
-  if (const X509* shown = SSL_get0_peer_certificate(ssl_)) certified_ = CertifiedBy(*shown);
+  if (const X509* shown = SSL_get0_peer_certificate(ssl_))
+    certified_ = tls_->InGroup(CertifiedBy(*shown));
   return Status::Ok();
+}
+
+bool TlsSession::IsOutdated() const {
+  const STACK_OF(X509)* const theirs = SSL_get0_verified_chain(ssl_);
+  for (int i = 0; i < sk_X509_num(theirs); ++i)
+    if (X509_cmp_current_time(X509_get0_notAfter(sk_X509_value(theirs, i))) < 0) return true;
+  return tls_->loads() != loads_ || tls_->TimeUntilExpiry() < Duration{};
 }
 
 Status TlsSession::ReadRecords(std::string* plain) {

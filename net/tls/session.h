@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -60,6 +61,8 @@ class TlsSession {
     return end_ == End::kDialer && handshake_bytes_ == 0;
   }
   [[nodiscard]] const std::optional<Certified>& certified() const { return certified_; }
+  // Since the handshake, our files were reloaded, or a certificate of either side has expired.
+  [[nodiscard]] bool IsOutdated() const;
 
  private:
   enum class Stage : std::uint8_t { kHandshake, kEstablished, kOver };
@@ -69,6 +72,8 @@ class TlsSession {
   Status ReadRecords(std::string* plain);
   Status Fail(Status why);
 
+  const std::shared_ptr<const Tls> tls_;
+  const std::uint64_t loads_;
   const End end_;
   std::string* const wire_;
   ssl_st* ssl_ = nullptr;

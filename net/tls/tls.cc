@@ -90,6 +90,7 @@ struct Tls::State {
   FileStamps stamps{};
   std::optional<std::time_t> begin{};  // of the files, if they were refused as not valid yet
   TlsContext context{};
+  std::uint64_t loads = 0;
 };
 
 Result<std::shared_ptr<Tls>> Tls::Load(const TlsFiles& files) {
@@ -97,14 +98,14 @@ Result<std::shared_ptr<Tls>> Tls::Load(const TlsFiles& files) {
     return Status(ErrorCode::kInvalidArgument, "TLS needs the file of an authority, as ca.crt");
   if (files.certificate.empty() != files.key.empty())
     return Status(ErrorCode::kInvalidArgument, "give both a certificate and its key, or neither");
-  auto state = std::make_unique<State>();
+  auto state = std::make_shared<State>();
   state->files = files;
   std::shared_ptr<Tls> tls(new Tls(std::move(state)));
   if (Status loaded = tls->Reload(); !loaded.ok()) return loaded;
   return tls;
 }
 
-Tls::Tls(std::unique_ptr<State> state) : state_(std::move(state)) {}
+Tls::Tls(std::shared_ptr<State> state) : state_(std::move(state)) {}
 Tls::~Tls() = default;
 
 Status Tls::Reload() {
@@ -114,12 +115,17 @@ Status Tls::Reload() {
   Result<TlsContext> fresh = ReadContext(state_->files, &state_->begin);
   if (!fresh) return fresh.error();
   const std::optional<Certified>& before = state_->context.identity;
-  if (before && before->role == Certified::Role::kServer && fresh->identity != before) {
+  // A host's groups may change.
+  const bool is_same_host =
+      before && fresh->identity && !before->host.empty() && before->host == fresh->identity->host;
+  if (before && before->role == Certified::Role::kServer && fresh->identity != before &&
+      !is_same_host) {
     return {ErrorCode::kInvalidArgument, state_->files.certificate + " is not that of " +
                                              ShortText(*before) +
                                              " any more; copy this server's own files there"};
   }
   state_->context = *std::move(fresh);
+  ++state_->loads;
   return Status::Ok();
 }
 
@@ -133,7 +139,25 @@ Duration Tls::TimeUntilExpiry() const {
   return std::chrono::seconds{std::min(context().expiry - std::time(nullptr), kCenturySeconds)};
 }
 
-std::optional<Certified> Tls::identity() const { return context().identity; }
+std::optional<Certified> Tls::identity() const { return InGroup(context().identity); }
+
+std::shared_ptr<Tls> Tls::ForGroup(std::optional<std::string> group, ClusterId cluster) const {
+  std::shared_ptr<Tls> tls(new Tls(state_));
+  tls->group_ = std::move(group);
+  tls->cluster_ = cluster;
+  return tls;
+}
+
+std::optional<Certified> Tls::InGroup(std::optional<Certified> who) const {
+  if (who && !who->groups.empty())
+    who->cluster = !group_ || detail::NamesGroup(*who, *group_) ? cluster_ : ClusterId{};
+  return who;
+}
+
+std::uint64_t Tls::loads() const {
+  const std::lock_guard lock(state_->mutex);
+  return state_->loads;
+}
 
 TlsContext Tls::context() const {
   const std::lock_guard lock(state_->mutex);

@@ -33,7 +33,7 @@ struct TlsFiles {
   static TlsFiles In(const std::string& directory);
 };
 
-class Tls {
+class Tls : public std::enable_shared_from_this<Tls> {
  public:
   // kIo: a file cannot be read. kInvalidArgument: the files are no working set, since one is not
   // whole, the key is not that of the certificate, or the certificate has expired, names nobody, or
@@ -60,13 +60,25 @@ class Tls {
   // Whom our certificate names. None: we have none. A server checks that this is itself.
   [[nodiscard]] std::optional<Certified> identity() const;
 
+  // ---- internal
+  // The same files, reloaded together, for the connections of one group. There, a certificate for
+  // many groups is one of `cluster` if it names `group`. Without a `group`, each such one is.
+  [[nodiscard]] std::shared_ptr<Tls> ForGroup(std::optional<std::string> group,
+                                              ClusterId cluster) const;
+  [[nodiscard]] std::optional<Certified> InGroup(std::optional<Certified> who) const;
+  // How often the files were read with success.
+  [[nodiscard]] std::uint64_t loads() const;
+  [[nodiscard]] bool is_of_host() const { return !identity().value_or(Certified{}).host.empty(); }
+
  private:
   friend class TlsSession;
   struct State;
-  explicit Tls(std::unique_ptr<State> state);
+  explicit Tls(std::shared_ptr<State> state);
   [[nodiscard]] TlsContext context() const;
 
-  const std::unique_ptr<State> state_;
+  const std::shared_ptr<State> state_;
+  std::optional<std::string> group_;
+  ClusterId cluster_{};
 };
 
 // Whether Load refuses the files because their time has not come, which passes by itself.

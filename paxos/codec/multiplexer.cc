@@ -50,6 +50,7 @@ void Multiplexer::Close(ChannelId id, ChannelEnd why) {
     return;
   }
   channel.our_end = why;
+  std::string().swap(channel.in);
   channel.out.resize(channel.sent + std::min(channel.unsent(), channel.credit));
   LineUp(brief_, id, channel);
 }

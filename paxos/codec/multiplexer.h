@@ -36,8 +36,9 @@ enum class ChannelEnd : std::uint8_t {
   kNoSuchGroup,
   kOverloaded,
   kDialDirectly,  // the group is there, but has a certificate of its own
+  kDialAnew,      // certificates have changed or expired since the trunk's handshake
 };
-constexpr bool IsKnown(ChannelEnd end) { return end <= ChannelEnd::kDialDirectly; }
+constexpr bool IsKnown(ChannelEnd end) { return end <= ChannelEnd::kDialAnew; }
 
 // Both ends must have the same. Only tests change them.
 struct TrunkLimits {

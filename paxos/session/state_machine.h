@@ -22,8 +22,8 @@ struct CallContext {
   SessionId session{};
   std::uint64_t seq = 0;
   Levels levels{};  // as in ApplyContext [U1]
-  // Whom the caller's certificate names: a user, or "server:" and the id of a node. Empty without
-  // TLS, and unless the machine NeedsUsers. The bytes last only during Apply.
+  // Whom the caller's certificate names: a user, or "server:" and the id of a node or the name of a
+  // host. Empty without TLS, and unless the machine NeedsUsers. The bytes last only during Apply.
   std::string_view user{};
 };
 

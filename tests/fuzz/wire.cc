@@ -1,4 +1,6 @@
 // What peers and native clients send: frames, and the messages in them.
+#include <set>
+
 #include "lockservice/backup.h"
 #include "lockservice/protocol.h"
 #include "lockservice/server/checks.h"
@@ -7,6 +9,7 @@
 #include "net/peers/hello.h"
 #include "net/shared_port.h"
 #include "net/tls/wanted_cluster.h"
+#include "paxos/codec/multiplexer.h"
 #include "paxos/core/message.h"
 #include "tests/fuzz/target.h"
 
@@ -145,10 +148,44 @@ Seeds Greetings() {
   return seeds;
 }
 
+// Each step is a frame of the other side, and then an act of each channel's owner.
+void RunTrunk(std::string_view bytes) {
+  using paxos::detail::Multiplexer;
+  constexpr paxos::detail::TrunkLimits kLimits{
+      .window_bytes = 64, .turn_bytes = 8, .channels_max = 4};
+  Input input(bytes);
+  const bool dials = input.Byte() % 2 == 1;
+  Multiplexer trunk(dials ? Multiplexer::Side::kDialer : Multiplexer::Side::kListener, kLimits);
+  std::set<paxos::detail::ChannelId> open;
+  while (!input.empty()) {
+    if (const auto id = dials ? trunk.Open(paxos::ClusterId{1}) : std::nullopt) open.insert(*id);
+    std::vector<Multiplexer::News> news;
+    if (!trunk.OnFrame(input.Take(input.Byte()), &news).ok()) return;
+    for (const Multiplexer::News& each : news) open.insert(each.channel);
+    std::erase_if(open, [&](paxos::detail::ChannelId id) {
+      const std::uint8_t act = input.Byte();
+      if (act % 4 == 0) trunk.Write(id, std::string(act, 'x'));
+      const std::size_t read = act % 4 == 1 ? trunk.Read(id).bytes.size() : 0;
+      PAXOS_CHECK("FUZZ", read <= kLimits.window_bytes);
+      if (act % 4 == 2) trunk.Close(id);
+      return act % 4 == 2;
+    });
+    std::string frame;
+    if (input.Byte() % 2 == 0) trunk.TakeFrame(&frame);
+    PAXOS_CHECK("FUZZ", frame.size() <= kLimits.frame_bytes_max() &&
+                            trunk.channels() <= 2 * kLimits.channels_max);
+  }
+}
+
+Seeds TrunkFrames() {
+  return {{0, 6, 1, 7, 0, 0, 1, 'a', 16, 0, 5, 1, 0, 8, 1, 0, 1, 0}, {1, 6, 1, 0, 0, 0, 1, 'a', 2}};
+}
+
 }  // namespace
 
 std::vector<Target> WireTargets() {
-  return {{"frames", RunFrames, GoldenFrames},
+  return {{"trunk", RunTrunk, TrunkFrames},
+          {"frames", RunFrames, GoldenFrames},
           {"messages", RunMessage, GoldenMessages},
           {"batches", RunBatch, GoldenBatches},
           {"greetings", RunGreeting, Greetings}};

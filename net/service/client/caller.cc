@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/service/client/shared_connections.h"
 #include "net/service/names.h"
 #include "paxos/session/call_view.h"
 
@@ -17,6 +18,7 @@ constexpr Duration kClosingPatience = std::chrono::seconds{1};
 constexpr Duration kWithdrawalPatience = std::chrono::seconds{1};
 // Half of a leader's queue, and several times what it has in flight to the other servers.
 constexpr std::size_t kSentBytesMax = std::size_t{4} << 20;
+constexpr std::uint32_t kAttemptsBeforeSearch = 4;
 
 std::optional<Duration> TimeoutOf(Duration limit) {
   constexpr Duration kCentury = std::chrono::hours{24 * 36525};
@@ -243,6 +245,8 @@ void Caller::LearnServers() {
     if (!each.member.client_address.empty()) addresses.push_back(each.member.client_address);
   }
   calls_.SetServers(addresses);
+  if (SearchesAllHosts()) options_.shared->NoteHosts(addresses);
+  servers_ = std::move(addresses);
   if (on_members_) on_members_(*known, endpoint_);
   holds_questions_ = false;
   held_.clear();
@@ -272,6 +276,9 @@ void Caller::Connect(const paxos::Connect& wish) {
   endpoint_ = wish.endpoint;
   Disconnect();
   errors_.OnConnecting(wish);
+  // All of the group's servers may have moved while this client was not connected.
+  if (++attempts_ % kAttemptsBeforeSearch == 0 && SearchesAllHosts())
+    calls_.SetServers(options_.shared->WithSomeHosts(servers_));
   connection_.Open(endpoint_);
 }
 
@@ -282,6 +289,7 @@ void Caller::Disconnect() {
 
 void Caller::OnAccepted(ServerKind server) {
   errors_.OnConnected();
+  attempts_ = 0;
   members_report_.clear();
   is_instance_owed_ = server == ServerKind::kChecksTies;
   const bool has_changes = changes_instance_ != InstanceId{};

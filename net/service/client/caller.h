@@ -91,6 +91,9 @@ class Caller final : private net::TurnHandler {
   void GiveUpWhatIsDue(Instant now, std::vector<EndedCall>& ended);
   void AskWhatIsDue(Instant now);
   void LearnServers();
+  [[nodiscard]] bool SearchesAllHosts() const {
+    return options_.shared != nullptr && options_.near_port == nullptr && learns_servers_;
+  }
   void Deliver(EndedCall& ended);
   void Connect(const paxos::Connect& wish);
   void Disconnect();
@@ -115,6 +118,7 @@ class Caller final : private net::TurnHandler {
   bool is_closed_ = false;
   bool learns_servers_ = true;
   LinkId link_{};
+  std::uint32_t attempts_ = 0;  // since a server has accepted this client
   std::string endpoint_;
   detail::CallErrors errors_;
   std::string home_;
@@ -124,7 +128,8 @@ class Caller final : private net::TurnHandler {
   // this is not 0, a server is sent nothing before it has told its own instance.
   InstanceId changes_instance_{};
   bool is_link_up_ = false;
-  std::string members_report_;  // the newest on this connection
+  std::string members_report_;        // the newest on this connection
+  std::vector<std::string> servers_;  // their addresses, as told last
   InstanceId members_instance_{};
   std::uint64_t members_version_ = 0;
   OnMembers on_members_;

@@ -3,6 +3,7 @@
 #include <limits>
 #include <utility>
 
+#include "net/service/client/shared_connections.h"
 #include "net/service/names.h"
 #include "net/service/protocol.h"
 
@@ -13,10 +14,12 @@ using paxos::detail::ServerKind;
 Status ServiceConnection::Configure(const ClientOptions& options, ClusterId cluster) {
   near_port_ = options.near_port;
   cluster_ = options.cluster.empty() ? cluster : ClusterIdOf(options.cluster);
+  if (options.shared != nullptr) trunks_ = options.shared->trunks();
   if (options.tls.empty()) return Status::Ok();
-  auto tls = net::Tls::Load(options.tls);
+  auto tls = TlsOfClient(options);
   if (!tls) return tls.error();
   tls_ = *std::move(tls);
+  reloads_tls_ = options.shared == nullptr || !options.shared->is_watched();
   const std::optional<net::Certified> identity = tls_->identity();
   if (identity && cluster_ == ClusterId{}) cluster_ = identity->cluster;
   return Status::Ok();
@@ -32,8 +35,8 @@ void ServiceConnection::Open(const std::string& endpoint) {
     return;
   }
   // Files that cannot be used leave the old certificates in use.
-  if (tls_ != nullptr && tls_->HaveFilesChanged()) static_cast<void>(tls_->Reload());
-  net::DialOptions options{.connection = ClientConnectionOptions(), .tls = tls_};
+  if (reloads_tls_ && tls_->HaveFilesChanged()) static_cast<void>(tls_->Reload());
+  net::DialOptions options{.connection = ClientConnectionOptions(), .tls = tls_, .trunks = trunks_};
   options.connection.write_bytes_max =
       std::numeric_limits<std::size_t>::max();  // calls are bounded
   socket_.Open(endpoint, {GreetingOf({.role = net::Role::kClient, .cluster = cluster_}), options});

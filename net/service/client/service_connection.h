@@ -1,5 +1,5 @@
-// A client's connection to one server of a service at a time: a socket, or the near port if that
-// server is its own. Which server to try, and when, is for its owner to say.
+// A client's connection to one server of a service at a time: a socket, a channel of a trunk, or
+// the near port if that server is its own. Which server to try, and when, is for its owner to say.
 #pragma once
 
 #include <functional>
@@ -50,6 +50,8 @@ class ServiceConnection final : private net::detail::ServerConnectionEvents {
   const Events events_;
   std::shared_ptr<NearPort> near_port_;
   std::shared_ptr<net::Tls> tls_;
+  std::shared_ptr<net::detail::Trunks> trunks_;
+  bool reloads_tls_ = false;
   ClusterId cluster_{};
   net::detail::ServerConnection socket_{runtime_, *this};
   std::optional<NearConnection> near_;  // in its place

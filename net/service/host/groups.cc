@@ -13,9 +13,14 @@ Result<std::shared_ptr<HostedGroup>> HostGroups::Take(const std::string& name,
     return Status(ErrorCode::kConflict, "it is in use on this host: destroy its Service first");
   if (check_room) {
     if (is_stopping_) return Status(ErrorCode::kUnavailable, "the host was stopped");
-    const auto others =
-        std::ranges::count_if(taken_, [](const auto& each) { return each.second.counts; });
-    if (Status room = check_room(static_cast<std::size_t>(others) + 1); !room.ok()) return room;
+    std::size_t groups = 1;
+    std::size_t on_trunks = group->is_on_trunks() ? 1 : 0;
+    for (const auto& [other, taken] : taken_) {
+      if (!taken.counts) continue;
+      ++groups;
+      if (taken.group != nullptr && taken.group->is_on_trunks()) ++on_trunks;
+    }
+    if (Status room = check_room(groups, on_trunks); !room.ok()) return room;
   }
   taken_[name] = {group.get(), check_room != nullptr};
   return std::shared_ptr<HostedGroup>(group.release(),
@@ -40,6 +45,16 @@ std::map<std::string, ServerMetrics> HostGroups::Measure() const {
   for (const auto& [name, taken] : taken_) {
     auto metrics = taken.group != nullptr ? taken.group->metrics() : std::nullopt;
     if (metrics) all.emplace(name, *std::move(metrics));
+  }
+  return all;
+}
+
+std::map<std::string, MembersStatus> HostGroups::Members() const {
+  std::map<std::string, MembersStatus> all;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [name, taken] : taken_) {
+    auto members = taken.group != nullptr ? taken.group->MembersIfLed() : std::nullopt;
+    if (members) all.emplace_hint(all.end(), name, *std::move(members));
   }
   return all;
 }

@@ -16,7 +16,7 @@ namespace paxos::service::detail {
 class HostGroups : public std::enable_shared_from_this<HostGroups> {
  public:
   // Is asked whether the host can have so many groups.
-  using CheckRoom = std::function<Status(std::size_t groups)>;
+  using CheckRoom = std::function<Status(std::size_t groups, std::size_t on_trunks)>;
 
   // Without `check_room` the group will not run, and does not count.
   Result<std::shared_ptr<HostedGroup>> Take(const std::string& name,
@@ -25,6 +25,8 @@ class HostGroups : public std::enable_shared_from_this<HostGroups> {
 
   // By name.
   [[nodiscard]] std::map<std::string, ServerMetrics> Measure() const;
+  // For the groups that know a leader.
+  [[nodiscard]] std::map<std::string, MembersStatus> Members() const;
   void HandOver(const std::string& name, NodeId to);
   // As in Host.
   void Stop();

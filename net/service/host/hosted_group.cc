@@ -8,14 +8,18 @@
 
 namespace paxos::service::detail {
 
-HostedGroup::HostedGroup(std::shared_ptr<HostThreads> threads, const Ports& ports,
+HostedGroup::HostedGroup(std::string name, std::shared_ptr<HostThreads> threads, Ports ports,
                          storage::detail::Journal* journal)
-    : threads_(std::move(threads)), ports_(ports), journal_(journal) {}
+    : name_(std::move(name)),
+      threads_(std::move(threads)),
+      ports_(std::move(ports)),
+      journal_(journal) {}
 
 void HostedGroup::Equip(ShellOptions& shell) {
   shell.storage.log_pool = &threads_->disks;
   shell.storage.background_pool = &threads_->background;
   shell.transport.shared_port = ports_.peers;
+  shell.transport.trunks = ports_.trunks;
   shell.file_writer = &file_writer_;
   shell.watchers = &watchers();
 }
@@ -63,6 +67,11 @@ void HostedGroup::HandOver(NodeId to) {
 std::optional<ServerMetrics> HostedGroup::metrics() const {
   const std::lock_guard lock(mutex_);
   return server_ != nullptr ? std::optional(server_->metrics()) : std::nullopt;
+}
+
+std::optional<MembersStatus> HostedGroup::MembersIfLed() const {
+  const std::lock_guard lock(mutex_);
+  return server_ != nullptr ? server_->MembersIfLed() : std::nullopt;
 }
 
 bool HostedGroup::HasEnded() const {

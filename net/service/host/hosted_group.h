@@ -22,13 +22,18 @@ class HostedGroup {
     net::detail::SharedPort* peers = nullptr;
     net::detail::SharedPort* clients = nullptr;
     MemberInfo known_as{};  // HostOptions::self
+    // Both null: the group has a certificate of its own, and direct links.
+    std::shared_ptr<net::detail::Trunks> trunks{};
+    std::shared_ptr<SharedConnections> calls{};
   };
 
   // `journal` may be null, and lasts as the ports do.
-  HostedGroup(std::shared_ptr<HostThreads> threads, const Ports& ports,
+  HostedGroup(std::string name, std::shared_ptr<HostThreads> threads, Ports ports,
               storage::detail::Journal* journal);
 
   // ---- for the server
+  [[nodiscard]] const std::string& name() const { return name_; }
+  [[nodiscard]] bool is_on_trunks() const { return ports_.trunks != nullptr; }
   [[nodiscard]] const Ports& ports() const { return ports_; }
   [[nodiscard]] storage::Worker& machine_worker() { return machine_; }
   [[nodiscard]] storage::Worker& file_writer() { return file_writer_; }
@@ -48,9 +53,11 @@ class HostedGroup {
   void HandOver(NodeId to);
   // None: it has no server.
   [[nodiscard]] std::optional<ServerMetrics> metrics() const;
+  [[nodiscard]] std::optional<MembersStatus> MembersIfLed() const;
   [[nodiscard]] bool HasEnded() const;
 
  private:
+  const std::string name_;
   const std::shared_ptr<HostThreads> threads_;
   const Ports ports_;
   storage::detail::Journal* const journal_;

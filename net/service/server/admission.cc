@@ -12,11 +12,12 @@
 namespace paxos::service {
 namespace {
 
-// With TLS, its certificate says which node it is.
+// With TLS, its certificate says which node it is, unless that is its host's.
 Result<NodeId> IdOfJoiner(const ServiceOptions& options, const MembersStatus& members) {
   if (options.tls.empty()) return DrawNodeId();
   const auto tls = net::Tls::Load(options.tls);
   if (!tls) return tls.error();
+  if (options.hosted && (*tls)->is_of_host()) return DrawNodeId();
   const NodeId node = (*tls)->identity().value_or(net::Certified{}).node;
   const bool is_used = std::ranges::count(members.founders, node) > 0 ||
                        std::ranges::any_of(members.members, [&](const MemberStatus& each) {

@@ -14,7 +14,9 @@ namespace {
 // A client without a certificate stays long enough to be told so.
 constexpr Duration kStrangersPatience = std::chrono::seconds{5};
 
-std::string UserOfServer(NodeId node) { return "server:" + ShortText(node); }
+std::string UserOfServer(const net::Certified& who) {
+  return "server:" + (who.host.empty() ? ShortText(who.node) : who.host);
+}
 
 }  // namespace
 
@@ -40,14 +42,20 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
 
   [[nodiscard]] bool is_known() const { return is_known_; }
   [[nodiscard]] const std::string& user() const { return user_; }
+  [[nodiscard]] const std::string& host() const { return host_; }
 
  private:
+  [[nodiscard]] bool IsAdmin() const {
+    return is_admin_ && (host_.empty() || owner_.member_names_.contains(host_));
+  }
+
   void OnOpened() override {
     const std::optional<net::Certified> who = connection().certified();
     is_known_ = !owner_.has_tls_ || (who && who->cluster == owner_.cluster_);
     is_admin_ = !owner_.has_tls_ ||
                 (who && (who->role == net::Certified::Role::kServer || who->user == kAdminUser));
-    if (who) user_ = who->user.empty() ? UserOfServer(who->node) : who->user;
+    if (who) user_ = who->user.empty() ? UserOfServer(*who) : who->user;
+    if (who) host_ = who->host;
     if (is_known_) return owner_.events_.OnClient(id());
     patience_.SetAfter(kStrangersPatience, [this] {
       connection().Close({ErrorCode::kNotPermitted, "it has no certificate of this cluster"});
@@ -55,7 +63,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   }
 
   Status OnRequest(const Frame& frame) override {
-    if (is_known_) return detail::PassRequest(owner_.events_, id(), frame.payload, is_admin_);
+    if (is_known_) return detail::PassRequest(owner_.events_, id(), frame.payload, IsAdmin());
     const auto request = Decode<SessionRequest>(frame.payload);
     if (!request) return request.error();
     const Refused refused{"this cluster serves only clients that show one of its certificates"};
@@ -64,7 +72,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   }
 
   Status MayBackUp(const paxos::detail::BackupRequest& /*request*/) override {
-    if (is_known_ && is_admin_) return Status::Ok();
+    if (is_known_ && IsAdmin()) return Status::Ok();
     return {ErrorCode::kNotPermitted,
             std::string(detail::kBackupForbidden) +
                 "a backup takes the certificate of a server, or of user admin"};
@@ -75,6 +83,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   ClientPorts& owner_;
   net::Timer patience_;
   std::string user_;
+  std::string host_;
   bool is_known_ = false;
   bool is_admin_ = false;
 };
@@ -93,7 +102,9 @@ Status ClientPorts::Open(net::Runtime& runtime, const net::Address& address, Clu
   runtime_ = &runtime;
   cluster_ = cluster;
   has_tls_ = tls != nullptr;
-  if (has_tls_) own_user_ = UserOfServer(self);
+  if (has_tls_)
+    own_user_ =
+        UserOfServer({.node = self, .host = tls->identity().value_or(net::Certified{}).host});
   near_->Open(runtime, events_);
   const net::ListenerOptions options{.address = address,
                                      .connection = ClientConnectionOptions(),
@@ -129,6 +140,11 @@ std::string_view ClientPorts::UserOf(ConnectionId connection) const {
   if (detail::NearPort::IsNear(connection)) return own_user_;
   const auto* port = clients_.Find<Port>(connection);
   return port == nullptr ? std::string_view() : port->user();
+}
+
+std::string_view ClientPorts::HostOf(ConnectionId connection) const {
+  const auto* port = clients_.Find<Port>(connection);
+  return port == nullptr ? std::string_view() : port->host();
 }
 
 void ClientPorts::SendToAll(const std::string& response) {

@@ -3,8 +3,10 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "net/client_listener.h"
 #include "net/listener.h"
@@ -51,6 +53,10 @@ class ClientPorts final {
   [[nodiscard]] bool HasRoom(ConnectionId connection) const;
   // As CallContext::user.
   [[nodiscard]] std::string_view UserOf(ConnectionId connection) const;
+  // The host whose certificate the client has shown, or empty.
+  [[nodiscard]] std::string_view HostOf(ConnectionId connection) const;
+  // A host administers the group only while a member has its name.
+  void SetMemberNames(std::set<std::string> names) { member_names_ = std::move(names); }
   void SendToAll(const std::string& response);
   void SendBackups(Instant now) { clients_.SendBackups(now); }
   // For clients in this process, which have the rights of this server.
@@ -64,6 +70,7 @@ class ClientPorts final {
   ClusterId cluster_{};
   bool has_tls_ = false;
   std::string own_user_;
+  std::set<std::string> member_names_;
   net::detail::ClientListener clients_;
   const std::shared_ptr<detail::NearPort> near_ = std::make_shared<detail::NearPort>();
 };

@@ -16,10 +16,16 @@ constexpr Duration kAskAgainAfter = std::chrono::milliseconds{100};
 Result<std::unique_ptr<FirstStart>> FirstStart::Begin(net::Runtime& runtime, const Setup& setup,
                                                       const std::string& tls,
                                                       OnVerdict on_verdict) {
+  return BeginWith(runtime, setup, {.tls = tls}, std::move(on_verdict));
+}
+
+Result<std::unique_ptr<FirstStart>> FirstStart::BeginWith(net::Runtime& runtime, const Setup& setup,
+                                                          ClientOptions options,
+                                                          OnVerdict on_verdict) {
+  options.timeout = kAnswerPatience;
   std::unique_ptr<FirstStart> start(new FirstStart(runtime, setup.self, std::move(on_verdict)));
   for (const MemberInfo& other : setup.others) {
-    const ClientOptions options{
-        .servers = other.client_address, .tls = tls, .timeout = kAnswerPatience};
+    options.servers = other.client_address;
     auto caller = Caller::Make(runtime, options, setup.cluster);
     if (!caller) return caller.error();
     (*caller)->KeepToGivenServers();

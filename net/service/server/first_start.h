@@ -21,6 +21,9 @@ class FirstStart {
   // `runtime` must outlive it, and `setup` must have other founders.
   static Result<std::unique_ptr<FirstStart>> Begin(net::Runtime& runtime, const Setup& setup,
                                                    const std::string& tls, OnVerdict on_verdict);
+  // It asks with `options`, of which it sets the servers and the time-out.
+  static Result<std::unique_ptr<FirstStart>> BeginWith(net::Runtime& runtime, const Setup& setup,
+                                                       ClientOptions options, OnVerdict on_verdict);
 
   // It also waits for founders with another DiskState::FirstStateDigest. Before the loop runs.
   void ExpectFirstState(std::uint32_t digest) { first_state_ = digest; }

@@ -105,6 +105,7 @@ Status RunningServer::OpenHere(const ServiceOptions& options, const Setup& setup
   if (options.stops_at_signals)
     loop_.runtime().OnSignals({SIGINT, SIGTERM}, [this](int /*signal*/) { MakeWay(); });
   Publish();
+  loop_.runtime().AddTurnHandler(*this);
   return Status::Ok();
 }
 
@@ -156,6 +157,11 @@ ServerMetrics RunningServer::metrics() const {
   return metrics;
 }
 
+std::optional<MembersStatus> RunningServer::MembersIfLed() const {
+  const MutexLock lock(mutex_);
+  return status_.leader ? std::optional(metrics_.facts.members) : std::nullopt;
+}
+
 // The end waits for the running slice, but the program must not take itself for the leader so long.
 void RunningServer::OnStopped() {
   server_->OnStopped();
@@ -172,7 +178,6 @@ void RunningServer::TearDown(const std::exception_ptr& thrown) {
   }
   history_.Save();
   server_.reset();
-  publisher_.reset();
 }
 
 void RunningServer::Conclude(const Server::OnEnd& on_end) {
@@ -191,11 +196,18 @@ void RunningServer::Conclude(const Server::OnEnd& on_end) {
   has_ended_.notify_all();
 }
 
+// Only a turn changes the status, so an idle server is not woken for it again and again.
+Instant RunningServer::OnTurn(Instant now) {
+  if (now < publish_at_) return publish_at_;
+  Publish();
+  const Instant soon = now + kBetweenStatuses;  // the groups of a host wake together
+  publish_at_ = soon - soon.time_since_epoch() % kBetweenStatuses;
+  return kNever;
+}
+
 void RunningServer::Publish() {
   NodeStatus status = server_->status();
   ServerMetrics metrics = server_->shell().MeasureAt(status);
-  const Instant soon = net::Now() + kBetweenStatuses;  // the groups of a host wake together
-  publisher_->Set(soon - soon.time_since_epoch() % kBetweenStatuses, [this] { Publish(); });
   const MutexLock lock(mutex_);
   status_ = std::move(status);
   metrics_ = std::move(metrics);

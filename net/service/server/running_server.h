@@ -14,11 +14,11 @@
 
 namespace paxos::service::detail {
 
-class RunningServer {
+class RunningServer final : private net::TurnHandler {
  public:
   // `options.log` is not null.
   RunningServer(ServiceMachine& machine, const ServiceOptions& options);
-  ~RunningServer();
+  ~RunningServer() override;
   RunningServer(const RunningServer&) = delete;
   RunningServer& operator=(const RunningServer&) = delete;
 
@@ -36,6 +36,8 @@ class RunningServer {
   std::optional<Status> WaitFor(Duration time);
   [[nodiscard]] NodeStatus status() const;
   [[nodiscard]] ServerMetrics metrics() const;
+  // None: it knows no leader.
+  [[nodiscard]] std::optional<MembersStatus> MembersIfLed() const;
 
  private:
   // Waits for it. Without a thread of its own, the caller runs it.
@@ -48,6 +50,7 @@ class RunningServer {
   void OnStopped();
   void TearDown(const std::exception_ptr& thrown);
   void Conclude(const Server::OnEnd& on_end);
+  Instant OnTurn(Instant now) override;
   void Publish();
   void MakeWay();
   void End(const Status& why);
@@ -68,7 +71,7 @@ class RunningServer {
   // ---- the loop's. Other threads only ask the machine for its complaint.
   History history_;
   std::optional<WatchedMachine> machine_;
-  std::optional<net::Timer> publisher_{std::in_place, loop_.runtime()};
+  Instant publish_at_{};  // at the earliest
   std::unique_ptr<Server> server_;
   bool is_making_way_ = false;
   Status why_;

@@ -12,10 +12,6 @@
 namespace paxos::service {
 namespace {
 
-Result<net::Address> ListenAddress(const std::string& given, const std::string& known) {
-  return net::ParseAddress(given.empty() ? known : given);
-}
-
 SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup& setup,
                                       const ServiceMachine& machine) {
   SessionServerOptions sessions = options.tuning;
@@ -40,28 +36,29 @@ SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup
 ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
                             std::shared_ptr<net::Tls> tls, const Server::OnEnd& on_end) {
   const Duration spare_delay_max = options.tuning.replica.heartbeat_interval / 4;
-  return {.directory = options.directory,
-          .genesis = setup.genesis(),
-          .storage = options.storage,
-          .transport = {.self = setup.self.node,
-                        .cluster = setup.cluster,
-                        .listen = *ListenAddress(options.peer_listen, setup.self.peer_address),
-                        .spare_delay = std::clamp(options.spare_delay, {}, spare_delay_max)},
-          .tls = std::move(tls),
-          .tls_folder = options.tls,
-          .forks_for_snapshots = options.forks_for_snapshots,
-          .age_check_interval = options.tuning.age_check_interval,
-          .log = options.log,
-          .on_end = [on_end](Ending ending, const Status& why) {
-            // A program may delete the directory at kNotFound, so a missing file must not say that.
-            if (ending == Ending::kFailed && why.code() == ErrorCode::kNotFound)
-              return on_end({ErrorCode::kIo, why.message()});
-            if (ending != Ending::kCastOut) return on_end(why);
-            const bool is_about_disk = why.code() == ErrorCode::kDamaged;
-            on_end({why.code(),
-                    "the other servers refuse this one: " + why.message() +
-                        (is_about_disk ? ". Replace it by Join, with a new directory" : "")});
-          }};
+  return {
+      .directory = options.directory,
+      .genesis = setup.genesis(),
+      .storage = options.storage,
+      .transport = {.self = setup.self.node,
+                    .cluster = setup.cluster,
+                    .listen = *detail::ListenAddress(options.peer_listen, setup.self.peer_address),
+                    .spare_delay = std::clamp(options.spare_delay, {}, spare_delay_max)},
+      .tls = std::move(tls),
+      .tls_folder = options.tls,
+      .forks_for_snapshots = options.forks_for_snapshots,
+      .age_check_interval = options.tuning.age_check_interval,
+      .log = options.log,
+      .on_end = [on_end](Ending ending, const Status& why) {
+        // A program may delete the directory at kNotFound, so a missing file must not say that.
+        if (ending == Ending::kFailed && why.code() == ErrorCode::kNotFound)
+          return on_end({ErrorCode::kIo, why.message()});
+        if (ending != Ending::kCastOut) return on_end(why);
+        const bool is_about_disk = why.code() == ErrorCode::kDamaged;
+        on_end(
+            {why.code(), "the other servers refuse this one: " + why.message() +
+                             (is_about_disk ? ". Replace it by Join, with a new directory" : "")});
+      }};
 }
 
 void WarnIfNotAtHost(const Log& log, const MemberInfo& known, const MemberInfo& host) {
@@ -86,6 +83,15 @@ void WarnIfLeftBehind(const ServiceOptions& options, const MemberInfo& self,
               "the others look for this server at " + logged->peer_address + " and " +
                   logged->client_address +
                   ". To listen there, give them as ServiceOptions::peer_listen and client_listen");
+}
+
+// A host that the group does not list may join it, and may learn that a removal is done.
+bool IsOpenToAnyHost(std::string_view host, const AnyInquiry& inquiry, const Replica& replica) {
+  const auto* change = std::get_if<MemberChange>(&inquiry);
+  if (host.empty() || change == nullptr) return false;
+  if (const auto* add = std::get_if<AddMember>(change)) return add->member.name == host;
+  const auto* removal = std::get_if<RemoveMember>(change);
+  return removal != nullptr && replica.configurations().WasRemoved(removal->node);
 }
 
 std::string TooLarge(const char* what) {
@@ -130,31 +136,6 @@ Status detail::OpenDatabase(ServiceMachine& machine, const std::string& director
   return opened.Annotate("open the state machine's database");
 }
 
-Status CheckAddresses(const ServiceOptions& options, const MemberInfo& self) {
-  for (const auto& address : {ListenAddress(options.peer_listen, self.peer_address),
-                              ListenAddress(options.client_listen, self.client_address)}) {
-    if (!address) return address.error().Annotate("where the server is to listen");
-    if (IsLoopback(*address) || !options.tls.empty() || options.trusts_network) continue;
-    return {ErrorCode::kNotPermitted,
-            "whoever reaches " + ShortText(*address) +
-                " could read and change everything. Set the option tls, or set "
-                "trusts_network if only your own programs reach it"};
-  }
-  return Status::Ok();
-}
-
-Result<std::shared_ptr<net::Tls>> LoadTlsOf(const ServiceOptions& options, const Setup& setup) {
-  if (options.tls.empty()) return std::shared_ptr<net::Tls>();
-  auto tls = net::Tls::Load(options.tls);
-  if (!tls) return tls;
-  const net::Certified wanted{setup.cluster, net::Certified::Role::kServer, setup.self.node};
-  if ((*tls)->identity() == wanted) return tls;
-  return Status(ErrorCode::kInvalidArgument,
-                options.tls + " does not have the certificate of this server, " + setup.self.name +
-                    " (" + ShortText(wanted) +
-                    "). Give each server the folder that was made for it");
-}
-
 Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const ServiceOptions& options,
                                               const Setup& setup, ServiceMachine& machine,
                                               OnEnd on_end) {
@@ -180,8 +161,10 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
       new Server(runtime, options, shell, *std::move(disk), sessions, machine, std::move(on_end)));
   if (Status s = server->shell_.Start(server->sessions_, server->loop_); !s.ok()) return s;
   server->apply_.Start(net::Slices{});
-  if (Status s = server->TakePart(runtime, setup, options.tls); !s.ok()) return s;
-  const net::Address clients = *ListenAddress(options.client_listen, setup.self.client_address);
+  if (Status s = server->TakePart(runtime, setup, detail::OwnClientOptions(options)); !s.ok())
+    return s;
+  const net::Address clients =
+      *detail::ListenAddress(options.client_listen, setup.self.client_address);
   if (Status s = server->ports_.Open(runtime, clients, setup.cluster, setup.self.node, *tls,
                                      options.hosted ? options.hosted->ports().clients : nullptr);
       !s.ok())
@@ -194,7 +177,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
       machine.disk_state() != nullptr && pause > Duration{})
     server->database_watch_.emplace(net::Now(), server->sessions_.node(), *server->disk_, pause,
                                     options.log);
-  server->FollowOwnAddress();
+  server->TellPortsOfMembers();
   return server;
 }
 
@@ -228,11 +211,11 @@ Server::Server(net::Runtime& runtime, const ServiceOptions& options, const Shell
 }
 
 // [N1]
-Status Server::TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls) {
+Status Server::TakePart(net::Runtime& runtime, const Setup& setup, const ClientOptions& asking) {
   const auto open = [this] { return loop_.OpenNetwork().Annotate("the address for servers"); };
   if (setup.has_joined() || setup.others.empty() || node().durable() > DurableAtFounding())
     return open();
-  auto begun = FirstStart::Begin(runtime, setup, tls, [this, open](const Status& verdict) {
+  auto begun = FirstStart::BeginWith(runtime, setup, asking, [this, open](const Status& verdict) {
     first_start_.reset();
     if (verdict.ok()) shell_.transport().OnFounding();
     if (const Status opened = verdict.ok() ? open() : verdict; !opened.ok()) on_end_(opened);
@@ -302,7 +285,7 @@ void Server::TellOfMembers() {
   const std::uint64_t version = node().replica().configurations().newest().version;
   const bool has_changed = std::exchange(members_version_, version) != version;
   if (has_changed) {
-    FollowOwnAddress();
+    TellPortsOfMembers();
     ports_.SendToAll(MembersNews());
   }
   const bool is_first = !std::exchange(has_told_members_, true);
@@ -310,10 +293,13 @@ void Server::TellOfMembers() {
 }
 
 // An address that this server has had before may be another server's.
-void Server::FollowOwnAddress() {
+void Server::TellPortsOfMembers() {
   const Configuration members = node().replica().KnownMembers();
   const MemberInfo* const self = members.Find(node().replica().options().self);
   ports_.near()->SetAddress(self != nullptr ? self->client_address : "");
+  std::set<std::string> names;
+  for (const MemberInfo& member : members.members) names.insert(member.name);
+  ports_.SetMemberNames(std::move(names));
 }
 
 // ---- what clients ask ----------------------------------------------------------------------
@@ -335,7 +321,8 @@ void Server::OnInquiry(const Asker& asker, const Question& question, bool is_adm
   if (!inquiry) return OnAnswer(asker, Refused{kUnknownQuestion});
   const bool needs_admin = std::holds_alternative<MemberChange>(*inquiry) ||
                            std::holds_alternative<HandOverInquiry>(*inquiry);
-  if (needs_admin && !is_admin)
+  if (needs_admin && !is_admin &&
+      !IsOpenToAnyHost(ports_.HostOf(asker.connection), *inquiry, node().replica()))
     return OnAnswer(asker, Refused{"this takes the certificate of a server, or of user admin"});
   std::visit([&](const auto& asked) { On(asker, asked); }, *inquiry);
 }

@@ -13,6 +13,7 @@
 #include "net/service/server/first_start.h"
 #include "net/service/server/history.h"
 #include "net/service/server/lead_reporter.h"
+#include "net/service/server/protection.h"
 #include "net/service/server/session_requests.h"
 #include "net/service/server/setup.h"
 #include "net/service/shell.h"
@@ -78,12 +79,12 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   Server(net::Runtime& runtime, const ServiceOptions& options, const ShellOptions& shell,
          std::unique_ptr<storage::LevelDbStorage> disk, const SessionServerOptions& sessions,
          ServiceMachine& machine, OnEnd on_end);
-  Status TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls);
+  Status TakePart(net::Runtime& runtime, const Setup& setup, const ClientOptions& asking);
   [[nodiscard]] PersistSeq DurableAtFounding() const;
   Instant EndTurn(Instant now);
   Instant TendMachine(Instant now, ServiceMachine& machine);
   void TellOfMembers();
-  void FollowOwnAddress();
+  void TellPortsOfMembers();
 
   // ---- what clients ask
   Status OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) override;
@@ -142,10 +143,5 @@ std::uint32_t LevelOf(const ServiceOptions& options, const ServiceMachine& machi
 // the `log` of a server, the database may be replaced (DiskState::OpenToServe).
 Status OpenDatabase(ServiceMachine& machine, const std::string& directory, const Log& log = {});
 }  // namespace detail
-
-// The certificates that `options` name, if they are those of this server; null if it names none.
-Result<std::shared_ptr<net::Tls>> LoadTlsOf(const ServiceOptions& options, const Setup& setup);
-// Whether the server may listen where it would.
-Status CheckAddresses(const ServiceOptions& options, const MemberInfo& self);
 
 }  // namespace paxos::service

@@ -29,11 +29,12 @@ class HostWireTest : public HostTest, public testing::WithParamInterface<std::pa
   HostWireTest() {
     has_tls_ = GetParam().first;
     host_options_.has_journal = GetParam().second;
+    has_host_certificates_ = has_tls_ && host_options_.has_journal;
   }
 };
 INSTANTIATE_TEST_SUITE_P(TlsAndJournal, HostWireTest,
                          testing::Values(std::pair(false, false), std::pair(true, false),
-                                         std::pair(false, true)));
+                                         std::pair(false, true), std::pair(true, true)));
 
 TEST_P(HostWireTest, GroupsShareThePortsAndNothingElse) {
   FoundGroup("one", "abc");
@@ -90,9 +91,7 @@ TEST_P(HostWireTest, AGroupThatHasNotStartedIsNotForeignToItsPeers) {
   FoundGroup("one", "ab");
   FoundGroup("two", "b");
   groups_.erase({'b', "one"});
-  EXPECT_TRUE(lines_.Await(has_tls_
-                               ? "runs no such group"
-                               : Server('b').substr(2, Server('b').find(',') - 2) + ": closed by"));
+  EXPECT_TRUE(lines_.Await("runs no such group"));
   ASSERT_EQ(StartGroup('b', "one"), Status::Ok());
   EXPECT_EQ(Add('a', "one"), "1");
   EXPECT_FALSE(Says(lines_.text(), "foreign"));

@@ -19,6 +19,7 @@ class HostTest : public ServiceCluster {
     options.self = Server(name);
     options.tls = OptionsOf(name).tls;
     options.log = lines_.log();
+    if (has_host_certificates_) CertifyFor({"*"}, Holder::kHost, {name});
     return Host::Open(options);
   }
   Host& HostOf(char name) {
@@ -27,9 +28,22 @@ class HostTest : public ServiceCluster {
   }
   std::string Certify(const std::string& group, Holder holder, const std::string& name) {
     if (!has_tls_) return {};
+    if (has_host_certificates_)
+      return holder == Holder::kUser ? CertifyFor({"*"}, holder, name) : "";
     std::string folder = folder_ / (name + "-tls/" + group);
     EXPECT_EQ(IssueCertificate({folder_ / "authority", group, holder, name, folder}), Status::Ok());
     return folder;
+  }
+  std::string CertifyFor(const std::vector<std::string>& groups, Holder holder,
+                         const std::string& name) {
+    std::string folder = folder_ / (name + "-tls");
+    EXPECT_EQ(IssueCertificate({folder_ / "authority", "", holder, name, folder, groups}),
+              Status::Ok());
+    return folder;
+  }
+  void StopHost(char name) {
+    std::erase_if(groups_, [name](const auto& each) { return each.first.first == name; });
+    hosts_.erase(name);
   }
   Status Init(char host, const std::string& group, const std::string& hosts) {
     Certify(group, Holder::kFounder, {host});
@@ -63,7 +77,7 @@ class HostTest : public ServiceCluster {
   ClientOptions ClientFor(const std::string& group, Duration timeout = kPatience) {
     return {.servers = ClientAddress('a'),
             .tls = Certify(group, Holder::kUser, kAdminUser),
-            .cluster = has_tls_ ? "" : group,
+            .cluster = has_tls_ && !has_host_certificates_ ? "" : group,
             .timeout = timeout};
   }
   bool IsRefusedWith(const std::string& group, const std::string& words) {
@@ -76,6 +90,7 @@ class HostTest : public ServiceCluster {
     });
   }
 
+  bool has_host_certificates_ = false;  // with `has_tls_`
   HostOptions host_options_{.groups_max = 16, .clients_max = 64, .free_bytes_min = 0};
   std::map<char, std::unique_ptr<Host>> hosts_;
   std::map<std::pair<char, std::string>, std::unique_ptr<Service>> groups_;

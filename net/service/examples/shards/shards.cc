@@ -2,6 +2,7 @@
 #include <iostream>
 #include <map>
 
+#include "net/service/groups_client.h"
 #include "net/service/host.h"
 #include "net/service/typed_client.h"
 #include "paxos/typed/machine.h"
@@ -60,8 +61,8 @@ void Run(const Words& w) {
 void Use(const Words& w) {
   unsigned hash = 0;  // the same in every program, which std::hash is not
   for (const char byte : w[2]) hash = 31 * hash + static_cast<unsigned char>(byte);
-  const auto client = Must(Client::Make({.servers = w[1], .cluster = Shard(hash)}));
-  const TypedClient<Counters> counters(*client);
+  const auto groups = Must(GroupsClient::Make({.servers = w[1]}));
+  const TypedClient<Counters> counters(*Must(groups->Of(Shard(hash))));
   for (long n = w[0] == "add" ? std::stol(w[3]) : 0; n > 0; --n) Must(counters.Call(w[2]).get());
   std::cout << Must(counters.Ask(w[2]).get()) << " in " << Shard(hash) << "\n";
 }

@@ -1,0 +1,57 @@
+// How a Host is reached, and reaches others: its two ports, their trunks, its certificate, and the
+// file descriptors that connections may take from the groups.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "net/service/admin/certificate_watch.h"
+#include "net/service/client/shared_connections.h"
+#include "net/service/host/hosted_group.h"
+#include "net/shared_port.h"
+
+namespace paxos::service::detail {
+
+// For the tables of all groups' logs.
+inline constexpr std::size_t kTableDescriptors = 64;
+
+// As far as `groups_max` groups may need, and the hard limit allows.
+void RaiseDescriptorLimit(const HostOptions& options);
+
+class HostNetwork {
+ public:
+  // Both must outlive it. It is opened and destroyed on that loop, or while that does not run.
+  HostNetwork(net::Runtime& runtime, const HostOptions& options, MemberInfo self);
+  ~HostNetwork();
+  HostNetwork(const HostNetwork&) = delete;
+  HostNetwork& operator=(const HostNetwork&) = delete;
+  Status Open();
+
+  // ---- from any thread, after Open
+  // The group's own folder, or the host's. Empty without TLS.
+  [[nodiscard]] std::string TlsFolderOf(const std::string& group) const;
+  // For a group with that folder.
+  [[nodiscard]] HostedGroup::Ports PortsFor(const std::string& tls_folder);
+  // Sets the descriptors of so many groups aside, or says kOverloaded.
+  Status MakeRoomFor(std::size_t groups, std::size_t on_trunks);
+
+ private:
+  Status LoadCertificate();
+  [[nodiscard]] net::detail::SharedPort::Options PortAt(const std::string& address,
+                                                        std::size_t connections_max) const;
+
+  net::Runtime& runtime_;
+  const HostOptions& options_;
+  const MemberInfo self_;
+  const Log log_ = WithoutExceptions(options_.log);
+  std::shared_ptr<net::Tls> tls_;
+  std::optional<CertificateWatch> certificate_watch_;
+  std::optional<net::detail::SharedPort> peers_;
+  std::optional<net::detail::SharedPort> clients_;
+  // Null if each group has its own certificate.
+  std::shared_ptr<net::detail::Trunks> trunks_;
+  std::shared_ptr<SharedConnections> calls_;
+};
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,26 @@
+// Where a server may listen, and what it shows to others: as a server, and as their client.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "net/address.h"
+#include "net/service/options.h"
+#include "net/service/server/setup.h"
+#include "net/tls/tls.h"
+
+namespace paxos::service {
+
+// The certificates that `options` name, if they are those of this server; null if it names none.
+Result<std::shared_ptr<net::Tls>> LoadTlsOf(const ServiceOptions& options, const Setup& setup);
+// Whether the server may listen where it would.
+Status CheckAddresses(const ServiceOptions& options, const MemberInfo& self);
+
+namespace detail {
+// `given` by an option, or else `known` to the members.
+Result<net::Address> ListenAddress(const std::string& given, const std::string& known);
+// What a server needs to call the others. The caller adds their addresses.
+ClientOptions OwnClientOptions(const ServiceOptions& options);
+}  // namespace detail
+
+}  // namespace paxos::service

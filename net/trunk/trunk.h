@@ -1,0 +1,115 @@
+// Where the loops of many groups meet the loop that has a trunk's socket: a Multiplexer under a
+// mutex. Nobody is called back or woken while the mutex is held.
+//
+//   Channel - ChannelHandle -.
+//   Channel - ChannelHandle -+- Trunk - TrunkSocket - Connection
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "net/tls/certified.h"
+#include "net/trunk/bell.h"
+#include "paxos/codec/multiplexer.h"
+#include "paxos/liveness/pings.h"
+
+namespace paxos::net::detail {
+
+using paxos::detail::ChannelEnd;
+using paxos::detail::ChannelId;
+using paxos::detail::Multiplexer;
+using paxos::detail::Pings;
+
+// A trunk's hello asks for this cluster, which no name gives. Whoever has no trunks refuses it.
+inline constexpr ClusterId kTrunkCluster{0xffff'7472'756e'6b01};
+
+// How a channel ends whose group has to be dialed without a trunk.
+Status NoTrunkThere();
+// How a channel ends that has to be opened again, on a trunk with a new handshake.
+Status TrunkIsOutdated();
+
+class Trunk {
+ public:
+  struct OtherSide {
+    std::string remote{};
+    bool is_encrypted = false;
+    std::optional<Certified> certified{};
+  };
+
+  explicit Trunk(Multiplexer::Side side) : channels_(side) {}
+
+  // Also before there is a connection. Give the result to a ChannelHandle.
+  std::optional<ChannelId> Open(ClusterId cluster);
+  // Later channels need another trunk.
+  void Retire() { is_retired_ = true; }
+  [[nodiscard]] bool is_retired() const { return is_retired_; }
+
+  // ---- for the socket
+  // `output` is rung when there is a frame to take.
+  void OnConnected(OtherSide other, std::shared_ptr<Bell> output);
+  // Appends the channels that the other side has opened.
+  Status OnFrame(std::string_view payload, std::vector<Multiplexer::News>* opened);
+  [[nodiscard]] bool has_output() const;
+  void TakeFrame(std::string* out);
+  void OnPings(Pings pings);
+  // Each channel ends with `why`, after the bytes that have come for it.
+  void Fail(const Status& why);
+  [[nodiscard]] bool is_unused() const;
+
+ private:
+  friend class ChannelHandle;
+
+  void RingAll();
+  void UnlockAndRing(std::unique_lock<std::mutex>& lock) PAXOS_REQUIRES(mutex_);
+
+  std::atomic<bool> is_retired_ = false;
+  mutable paxos::detail::Mutex mutex_;
+  Multiplexer channels_ PAXOS_GUARDED_BY(mutex_);
+  std::map<ChannelId, std::shared_ptr<Bell>> bells_ PAXOS_GUARDED_BY(mutex_);
+  std::shared_ptr<Bell> output_ PAXOS_GUARDED_BY(mutex_);
+  OtherSide other_ PAXOS_GUARDED_BY(mutex_);
+  Pings pings_ PAXOS_GUARDED_BY(mutex_) = Pings::kHeard;
+  Status failure_ PAXOS_GUARDED_BY(mutex_);
+};
+
+// Owns a channel, and closes it when it is destroyed. It may pass from thread to thread.
+class ChannelHandle {
+ public:
+  struct Input {
+    std::string bytes{};
+    Status end{};  // ok: it goes on
+    Pings pings = Pings::kHeard;
+  };
+
+  ChannelHandle(std::shared_ptr<Trunk> trunk, ChannelId id) : trunk_(std::move(trunk)), id_(id) {}
+  ~ChannelHandle();
+  ChannelHandle(const ChannelHandle&) = delete;
+  ChannelHandle& operator=(const ChannelHandle&) = delete;
+
+  // `bell` is rung whenever Read may have something new, and when the dial of the trunk is over.
+  void Watch(std::shared_ptr<Bell> bell);
+  [[nodiscard]] bool awaits_trunk() const;
+  Input Read();
+  // Returns `unsent`.
+  std::size_t Write(std::string_view bytes);
+  [[nodiscard]] std::size_t unsent() const;
+  // Known once bytes have come.
+  [[nodiscard]] Trunk::OtherSide other_side() const;
+
+  // What the other side is told at the end.
+  void SetEnd(ChannelEnd end) { end_ = end; }
+  void KeepUntilEnd(std::shared_ptr<void> place) { places_.push_back(std::move(place)); }
+
+ private:
+  const std::shared_ptr<Trunk> trunk_;
+  const ChannelId id_;
+  ChannelEnd end_ = ChannelEnd::kClosed;
+  std::vector<std::shared_ptr<void>> places_;
+};
+
+}  // namespace paxos::net::detail
