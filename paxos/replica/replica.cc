@@ -635,7 +635,7 @@ void Replica::AskForVotes() {
 void Replica::On(NodeId from, const PreVote& message) {
   EndRest();  // the sender misses its leader
   // If the sender was the leader, it has stepped down, which the pings of its host would hide.
-  if (election_.pings().IsHeard(from)) election_.OnLinkDown(now_, from);
+  if (from != options_.self && election_.pings().IsHeard(from)) election_.OnLinkDown(now_, from);
   if (!MayVote()) return;  // [N2] a node in doubt would count on its promise
   const bool is_anothers_turn = grants_.held_back() && grants_.held_back()->node != from;
   const bool may_win = !doubt_ && !acceptor_.HasPromisedAbove(message.ballot) && !is_anothers_turn;
@@ -684,6 +684,9 @@ void Replica::OnLinkDown(Instant now, NodeId peer) {
 void Replica::OnPings(Instant now, NodeId peer, detail::Pings pings) {
   Advance(now);
   election_.pings().On(now_, peer, pings);
+  // A leader also rests between the heartbeats to itself. Without their grace it would not count
+  // for its own quorum, and would grant pre-votes.
+  election_.pings().On(now_, options_.self, detail::Pings::kHeard);
   if (IsLeading()) leadership_->OnPings(view(), peer);
 }
 
