@@ -23,9 +23,14 @@ Duration Election::RandomTimeout() {
   return timeout_min_ + extra + handicap_;
 }
 
+// deadline() adds the whole grace, which a time-out that begins later must not get a second time.
+Duration Election::GraceSpent(Instant now) const {
+  return std::clamp(now - heard_, Duration{}, LeadersGrace());
+}
+
 void Election::Rearm(Instant now) {
   asked_.reset();
-  deadline_ = now + RandomTimeout();
+  deadline_ = now + RandomTimeout() - GraceSpent(now);
 }
 
 void Election::AwaitPromises(Instant now) {
@@ -35,7 +40,7 @@ void Election::AwaitPromises(Instant now) {
     patience *= 2;
   }
   asked_.reset();
-  deadline_ = now + patience;
+  deadline_ = now + patience - GraceSpent(now);
 }
 
 void Election::OnLeaderHeard(Instant now, NodeId leader) {

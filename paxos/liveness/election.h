@@ -85,6 +85,7 @@ class Election {
 
  private:
   Duration RandomTimeout();
+  [[nodiscard]] Duration GraceSpent(Instant now) const;
   [[nodiscard]] Duration LeadersGrace() const {
     return leader_ ? detail::GraceOf(heard_, pings_.Until(*leader_)) : Duration{};
   }
