@@ -28,9 +28,10 @@ std::optional<Ballot> BallotOfLeader(Cluster& cluster) {
 
 // A node whose disk may have fewer batches under way than the leader has slots in flight drops the
 // rest of a burst of Accepts. So it gets a full window only over several retransmissions.
-Duration TimeForDroppedAccepts(const ReplicaOptions& options) {
+Duration TimeForDroppedAccepts(const Swarm& swarm) {
+  const ReplicaOptions& options = swarm.replica;
   const auto repeats = static_cast<std::int64_t>((options.alpha - 1) / options.disk_batches_max);
-  return repeats * TimeToRepeat(options);
+  return repeats * (TimeToRepeat(options) + RestMax(swarm));
 }
 
 Duration TimeToFetch(const Cluster& cluster, std::uint64_t requests) {
@@ -48,8 +49,7 @@ Duration TimeToFetchTheLog(const Cluster& cluster) {
 Duration TimeForChanges(const Cluster& cluster) {
   if (!cluster.HasChanges()) return Duration{};
   const Swarm& swarm = cluster.swarm();
-  return 2 * swarm.healing_max + 12 * TimeForDroppedAccepts(swarm.replica) +
-         TimeToFetchTheLog(cluster);
+  return 2 * swarm.healing_max + 12 * TimeForDroppedAccepts(swarm) + TimeToFetchTheLog(cluster);
 }
 
 // [INV-28] `who` names nobody within `time`.
@@ -82,7 +82,7 @@ Duration TimeToHeal(const Cluster& cluster) {
 void AwaitSettlement(Cluster& cluster, const Swarm& swarm, Workload& workload) {
   const Time must_be_led_by = cluster.now() + swarm.healing_max;
   const Duration step = swarm.healing_max / 20;
-  const Duration for_consensus = TimeForDroppedAccepts(swarm.replica) + TimeForChanges(cluster);
+  const Duration for_consensus = TimeForDroppedAccepts(swarm) + TimeForChanges(cluster);
   std::optional<Ballot> led;
   bool was_led = false;
   bool has_worked = false;

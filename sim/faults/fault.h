@@ -60,8 +60,9 @@ enum class FaultClass : std::uint8_t {
   kFullLog,        // the log is small, and snapshots often fail, so that it fills
   kSlowMachine,    // slices end after a few commands, and the machine rests between them
   kBatches,        // no fault: users act in bursts, and the messages of a turn travel together
+  kPings,          // no fault: streams are on trunks, so leaders rest (world/pinger.h)
 };
-inline constexpr std::size_t kFaultClasses = 45;
+inline constexpr std::size_t kFaultClasses = 46;
 bool IsKnown(FaultClass fault);
 std::string ShortText(FaultClass fault);
 

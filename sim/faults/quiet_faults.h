@@ -6,11 +6,12 @@
 namespace paxos::sim {
 
 // Clocks may be as bad there as anywhere, snapshots as frequent, read leases on, and machines slow.
-// Clients may send batches.
+// Clients may send batches, and leaders may rest.
 inline bool IsHarmless(FaultClass fault) {
   return fault == FaultClass::kDrift || fault == FaultClass::kCoarse ||
          fault == FaultClass::kSnapshots || fault == FaultClass::kReadLeases ||
-         fault == FaultClass::kSlowMachine || fault == FaultClass::kBatches;
+         fault == FaultClass::kSlowMachine || fault == FaultClass::kBatches ||
+         fault == FaultClass::kPings;
 }
 
 inline bool IsQuiet(FaultClasses classes) {
@@ -20,6 +21,7 @@ inline bool IsQuiet(FaultClasses classes) {
   classes.Remove(FaultClass::kReadLeases);
   classes.Remove(FaultClass::kSlowMachine);
   classes.Remove(FaultClass::kBatches);
+  classes.Remove(FaultClass::kPings);
   return classes == FaultClasses{};
 }
 

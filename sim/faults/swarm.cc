@@ -51,6 +51,8 @@ std::uint64_t PercentOf(FaultClass fault) {
     case FaultClass::kAim:
     case FaultClass::kSlowMachine:
       return 35;
+    case FaultClass::kPings:  // only half of these seeds have streams
+      return 60;
     default:
       return 50;
   }
@@ -215,6 +217,7 @@ Swarm DrawSwarm(std::uint64_t seed, const SwarmOptions& options) {
     DrawSnapshots(Draws(seed, Part::kSnapshots), swarm.replica);
 
   swarm.network = DrawNetwork(Draws(seed, Part::kNetwork), swarm.classes);
+  if (!HasPings(swarm)) swarm.classes.Remove(FaultClass::kPings);
   swarm.network.programs_differ = HasUpgrades(swarm);
   // Time for each peer in reach to connect, and once more if its first hello was too old.
   swarm.replica.introductions_max = 2 * swarm.network.reconnect_max + milliseconds{100};
@@ -234,7 +237,7 @@ Swarm DrawSwarm(std::uint64_t seed, const SwarmOptions& options) {
   }
   Random noise = Draws(seed, Part::kNoise);
   swarm.noise = DurationBetween(noise, options.noise_min, options.noise_max);
-  swarm.healing_max = 20 * swarm.replica.election_timeout_max;
+  swarm.healing_max = 20 * swarm.replica.election_timeout_max + RestMax(swarm);
   // Disks are struck at all in a fifth of the seeds: 1 % of all exceed.
   swarm.exceeds_atlas = Draws(seed, Part::kAtlas).Chance(1, 20);
   swarm.faults = DrawTimeline(Chance(seed), swarm);

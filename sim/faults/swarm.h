@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "paxos/liveness/pings.h"
 #include "paxos/options.h"
 #include "sim/faults/clock_swarm.h"
 #include "sim/faults/fault.h"
@@ -55,6 +56,16 @@ struct SwarmOptions {
 };
 
 Swarm DrawSwarm(std::uint64_t seed, const SwarmOptions& options);
+
+inline bool HasPings(const Swarm& swarm) {
+  return swarm.classes.Has(FaultClass::kPings) && swarm.network.style == LinkStyle::kStreams &&
+         swarm.has_timeouts;
+}
+
+// How much later a leader may repeat an Accept in this run, or be missed when it hangs or resigns.
+inline Duration RestMax(const Swarm& swarm) {
+  return HasPings(swarm) ? paxos::detail::kRestMax : Duration{};
+}
 
 // Within which a leader repeats an Accept that a voter on a working link has dropped.
 inline Duration TimeToRepeat(const ReplicaOptions& options) {

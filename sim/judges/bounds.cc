@@ -60,6 +60,10 @@ Bounds::Bounds(std::size_t nodes, const ReplicaOptions& options) : options_(opti
   };
 }
 
+void Bounds::AllowRests(Duration rest_max) {
+  limits_.at("beats") += 1 + static_cast<std::uint64_t>(rest_max / options_.heartbeat_interval);
+}
+
 void Bounds::OnTurnEnd(NodeId id, const Node& node) {
   if (const Leading* leading = node.replica().proposer().leading()) CheckWindow(id, *leading);
   CheckLog(id, node.replica());

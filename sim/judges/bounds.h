@@ -19,6 +19,9 @@ class Bounds final : public Observer {
   // Of nodes 1..`nodes`, each set up by `options`.
   Bounds(std::size_t nodes, const ReplicaOptions& options);
 
+  // A leader that rests remembers its beats for so much longer.
+  void AllowRests(Duration rest_max);
+
   void OnTurnEnd(NodeId id, const Node& node) override;
 
   // The most that a field of the node's description may hold, by the field's name.

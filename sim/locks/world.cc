@@ -28,7 +28,8 @@ LockJudgeOptions JudgeOptionsOf(const Swarm& swarm, const LockSwarm& world) {
   options.tick_max = ticks * (server.keeper.tick_interval + world.command_time) +
                      swarm.timer_late_max + 20 * world.command_time;
   // A follower takes no Accept while its queue for the disk is full.
-  if (swarm.classes.Has(FaultClass::kTinyKnobs)) options.tick_max += TimeToRepeat(swarm.replica);
+  if (swarm.classes.Has(FaultClass::kTinyKnobs))
+    options.tick_max += TimeToRepeat(swarm.replica) + RestMax(swarm);
   if (swarm.classes.Has(FaultClass::kCoarse)) options.clock_slack = 10 * kGranuleMax;
   if (swarm.classes.Has(FaultClass::kSuspend)) options.suspend_slack = seconds{3};
   options.clocks_are_bounded = !swarm.classes.Has(FaultClass::kBadClock);

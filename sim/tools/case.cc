@@ -103,12 +103,19 @@ bool ReadWithout(std::istream& words, Recipe& recipe) {
   return true;
 }
 
-// Cases from before the class `batches` cannot name it under "without". So a case has that class
-// only if it says so.
+// Cases from before these classes cannot name them under "without". So a case has such a class only
+// if it says so.
+constexpr FaultClass kLaterClasses[] = {FaultClass::kBatches, FaultClass::kPings};
+
 bool ReadWith(std::istream& words, Recipe& recipe) {
-  recipe.allowed.Add(FaultClass::kBatches);
   std::string name;
-  return words >> name && FaultNamed(name) == FaultClass::kBatches && !(words >> name);
+  words >> name;
+  for (const FaultClass later : kLaterClasses) {
+    if (ShortText(later) != name) continue;
+    recipe.allowed.Add(later);
+    return !(words >> name);
+  }
+  return false;
 }
 
 bool ReadLine(const std::string& kind, std::istream& words, Recipe& recipe) {
@@ -153,7 +160,8 @@ std::string CaseText(const Recipe& recipe, const std::vector<std::string>& comme
   }
   text +=
       fmt::format("workload {}\nseed {}\nnodes {}\n", recipe.workload, recipe.seed, recipe.nodes);
-  if (recipe.allowed.Has(FaultClass::kBatches)) text += "with batches\n";
+  for (const FaultClass later : kLaterClasses)
+    if (recipe.allowed.Has(later)) text += "with " + ShortText(later) + "\n";
   if (recipe.allowed != FaultClasses::All())
     text += "without " + ShortText(recipe.allowed.Others()) + "\n";
   if (recipe.noise) text += fmt::format("noise {}\n", recipe.noise->count());
@@ -163,7 +171,7 @@ std::string CaseText(const Recipe& recipe, const std::vector<std::string>& comme
 Result<Recipe> LoadCase(std::istream& in, const std::string& workload) {
   Recipe recipe;
   recipe.workload = workload;
-  recipe.allowed.Remove(FaultClass::kBatches);
+  for (const FaultClass later : kLaterClasses) recipe.allowed.Remove(later);
   for (std::string line; std::getline(in, line);) {
     std::istringstream words(line.substr(0, line.find('#')));
     std::string kind;

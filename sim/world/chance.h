@@ -43,6 +43,7 @@ enum class Subject : std::uint8_t {
   kAim,          // the moments that faults aim at
   kSlice,        // where slices end
   kBatch,        // which batches of requests a fault aims at
+  kPings,        // who has direct links, and which pauses stop the pings
 };
 
 class Chance {

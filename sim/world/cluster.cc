@@ -11,6 +11,7 @@
 #include "sim/world/aim.h"
 #include "sim/world/fault_injector.h"
 #include "sim/world/healing.h"
+#include "sim/world/pinger.h"
 #include "sim/world/unfit_disks.h"
 
 namespace paxos::sim {
@@ -84,6 +85,10 @@ void Cluster::Begin() {
   CarryFrom(swarm_.faults.begin());
   if (!swarm_.classes.Has(FaultClass::kReadLeases)) probes_.ExpectConfirmationByVoters(members());
   if (swarm_.classes.Has(FaultClass::kBatches)) probes_.AskInBursts();
+  if (HasPings(swarm_)) {
+    pinger_ = std::make_unique<detail::Pinger>(*this);
+    bounds_.AllowRests(RestMax(swarm_));
+  }
   probes_.Begin();
   proposals_.Begin();
   workload_.Begin(*this);
@@ -172,8 +177,19 @@ void Cluster::OnLinkUp(NodeId node, NodeId peer) {
   const bool is_heard =
       swarm_.network.style == LinkStyle::kStreams || disks_->IsReachable(node, peer);
   const Replica* other = is_heard ? replica(peer) : nullptr;
-  host(node).OnLinkUp(peer, host(peer).announced_levels(),
-                      other != nullptr ? other->configurations().newest().version : 0);
+  const std::uint64_t version = other != nullptr ? other->configurations().newest().version : 0;
+  const Levels levels = host(peer).announced_levels();
+  if (!pinger_) return host(node).OnLinkUp(peer, levels, version);
+  host(node).InOneTurn([&] {
+    pinger_->EndOldLink(node, peer);
+    host(node).OnLinkUp(peer, levels, version);
+    pinger_->OnLinkUp(node, peer);
+  });
+}
+
+void Cluster::OnLinkDown(NodeId node, NodeId peer) {
+  if (pinger_) pinger_->OnLinkDown(node, peer);
+  host(node).OnLinkDown(peer);
 }
 
 // ---- what observers are told ----------------------------------------------------------------
@@ -183,6 +199,7 @@ void Cluster::OnStart(NodeId node, const DiskImage& image) {
 }
 void Cluster::OnStop(NodeId node) {
   proposals_.OnStop(node);
+  if (pinger_) pinger_->OnStop(node);
   if (!disks_->AreAllFit()) queue_.After(Duration{0}, [this] { disks_->RetireForgotten(); });
   for (Observer* each : observers_) each->OnStop(node);
 }

@@ -31,6 +31,7 @@ namespace detail {
 class Aim;
 class FaultInjector;
 class Healing;
+class Pinger;
 class UnfitDisks;
 }  // namespace detail
 
@@ -128,7 +129,7 @@ class Cluster final : private NetworkEvents,
   // ---- NetworkEvents, ServerSockets
   void OnMessage(const Envelope& envelope) override { host(envelope.to).OnMessage(envelope); }
   void OnLinkUp(NodeId node, NodeId peer) override;
-  void OnLinkDown(NodeId node, NodeId peer) override { host(node).OnLinkDown(peer); }
+  void OnLinkDown(NodeId node, NodeId peer) override;
   [[nodiscard]] Introduction Introduce(NodeId node) const override;
   [[nodiscard]] bool MayConnect(const Introduction& a, const Introduction& b) override;
   void OnBytes(NodeId node, SocketId socket, std::string_view bytes) override {
@@ -203,6 +204,7 @@ class Cluster final : private NetworkEvents,
   std::unique_ptr<detail::FaultInjector> injector_;
   std::unique_ptr<detail::Healing> healing_;
   std::unique_ptr<detail::Aim> aim_;
+  std::unique_ptr<detail::Pinger> pinger_;  // null in a run without pings
 };
 
 }  // namespace paxos::sim

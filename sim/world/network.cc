@@ -35,8 +35,8 @@ Network::Direction& Network::DirectionOf(NodeId from, NodeId to) {
 const Network::Direction& Network::DirectionOf(NodeId from, NodeId to) const {
   return directions_[(from.value() - 1) * nodes_ + (to.value() - 1)];
 }
-Network::Stream& Network::StreamOf(NodeId a, NodeId b) {
-  return streams_[(std::min(a, b).value() - 1) * nodes_ + (std::max(a, b).value() - 1)];
+std::size_t Network::StreamIndex(NodeId a, NodeId b) const {
+  return (std::min(a, b).value() - 1) * nodes_ + (std::max(a, b).value() - 1);
 }
 
 // ---- messages -------------------------------------------------------------------------------
@@ -196,6 +196,11 @@ void Network::GiveUpLater(NodeId a, NodeId b) {
 // ---- faults ---------------------------------------------------------------------------------
 
 bool Network::IsCut(NodeId from, NodeId to) const { return DirectionOf(from, to).cuts > 0; }
+
+bool Network::Carries(NodeId from, NodeId to) const {
+  return streams_[StreamIndex(from, to)].is_up && !IsCut(from, to) &&
+         DirectionOf(from, to).clogs == 0;
+}
 
 void Network::Cut(NodeId from, NodeId to) {
   if (from == to || is_calm_) return;

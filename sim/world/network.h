@@ -84,6 +84,8 @@ class Network {
   // Counted as well.
   void Clog(NodeId from, NodeId to);
   void Unclog(NodeId from, NodeId to);
+  // Their stream is up, and this direction is neither cut nor clogged.
+  [[nodiscard]] bool Carries(NodeId from, NodeId to) const;
   // Some of what the direction remembers arrives once more, whoever has died or restarted since.
   void Replay(NodeId from, NodeId to, std::uint64_t draw);
 
@@ -125,7 +127,8 @@ class Network {
 
   Direction& DirectionOf(NodeId from, NodeId to);
   [[nodiscard]] const Direction& DirectionOf(NodeId from, NodeId to) const;
-  Stream& StreamOf(NodeId a, NodeId b);
+  [[nodiscard]] std::size_t StreamIndex(NodeId a, NodeId b) const;
+  Stream& StreamOf(NodeId a, NodeId b) { return streams_[StreamIndex(a, b)]; }
   void SendDatagram(Direction& direction, Envelope envelope);
   void SendInStream(Direction& direction, Envelope envelope);
   void HoldBack(Direction& direction, Envelope envelope);

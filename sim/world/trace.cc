@@ -5,10 +5,10 @@
 namespace paxos::sim {
 namespace {
 
-constexpr std::array<const char*, 23> kEventNames = {
+constexpr std::array<const char*, 24> kEventNames = {
     "start",  "crash",   "stop",         "pause",    "resume",   "deliver", "link-up", "link-down",
     "wake",   "durable", "write-failed", "campaign", "resign",   "fault",   "heal",    "socket",
-    "client", "store",   "clock",        "forged",   "snapshot", "members", "removed"};
+    "client", "store",   "clock",        "forged",   "snapshot", "members", "removed", "pings"};
 
 }  // namespace
 

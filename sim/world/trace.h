@@ -39,6 +39,7 @@ enum class EventKind : std::uint8_t {
   kSnapshot,  // the disk tells of one
   kMembers,   // a node answers an operator
   kRemoved,   // a process ends, since its node was removed
+  kPings,     // the pings of a peer are heard or missed
 };
 bool IsKnown(EventKind kind);
 std::string ShortText(EventKind kind);
