@@ -1,0 +1,172 @@
+#include "sim/groups/shared_journal.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "paxos/check.h"
+
+namespace paxos::sim::detail {
+
+void SharedJournal::Start() {
+  for (Group& group : groups_)
+    if (group.id == storage::detail::ShareId{}) Attach(group);
+  for (const Scope scope : {Scope::kAll, Scope::kRollCall}) {
+    syncing_ = writer_.TakeRecord(scope);
+    StepJournal();
+  }
+}
+
+void SharedJournal::Attach(Group& group) {
+  group.id = ++last_id_;
+  group.written = group.reported = group.database;
+  group.batches.resize(group.database.persisted().value());
+  group.hangs = has_damage_ && random_.Chance(1, 5);
+  group.may_be_refused = group.may_doubt = false;
+  writer_.Attach(group.id, {.last = group.database.persisted()});
+  const auto to_journal = [this, &group](auto batch) { writer_.Add(group.id, std::move(batch)); };
+  const auto to_database = [&group](const auto& batches) {
+    group.flushing.insert(group.flushing.end(), batches.begin(), batches.end());
+  };
+  group.log.emplace(
+      storage::detail::UnflushedLog::Options{kBatchBytesMax, kFlushBytes, to_journal, to_database},
+      group.database.ToDurableState());
+}
+
+void SharedJournal::Apply(const storage::NumberedBatch& batch, DiskImage& image) {
+  batch.naming ? image.Apply(*batch.naming, batch.seq) : image.Apply(batch.records, batch.seq);
+}
+
+void SharedJournal::Add(Group& group, storage::NumberedBatch batch) {
+  Apply(batch, group.written);
+  group.batches.push_back(batch);
+  group.log->Add(std::move(batch), random_.Chance(1, 50));
+}
+
+bool SharedJournal::IsBusy() const {
+  return syncing_ || writer_.has_news() || std::ranges::any_of(groups_, [](const Group& group) {
+           return !group.flushing.empty() && !group.hangs;
+         });
+}
+
+void SharedJournal::StepJournal() {
+  if (!syncing_) {
+    begins_generation_ = random_.Chance(1, 20);
+    const Scope other = random_.Chance(1, 10) ? Scope::kRollCall : Scope::kNews;
+    if (writer_.has_news()) syncing_ = writer_.TakeRecord(begins_generation_ ? Scope::kAll : other);
+    return;
+  }
+  if (std::exchange(begins_generation_, false)) generation_.clear();
+  const auto& shares = generation_.emplace_back(*std::move(syncing_)).shares;
+  syncing_ = std::nullopt;
+  for (Group& group : groups_) {
+    const auto share = shares.find(group.id);
+    if (!group.log || share == shares.end() || share->second.batches.empty()) continue;
+    group.log->OnJournaled(share->second.last);
+    Report(group, share->second.last);
+  }
+}
+
+void SharedJournal::SyncDatabase(Group& group) {
+  if (group.flushing.empty() || group.hangs) return;
+  for (std::uint64_t count = random_.Between(1, group.flushing.size()); count > 0; --count) {
+    Apply(group.flushing.front(), group.database);
+    group.flushing.pop_front();
+  }
+  writer_.OnFlushed(group.id, group.database.persisted());
+  group.log->OnFlushed(group.database.persisted());
+  Report(group, group.database.persisted());
+}
+
+void SharedJournal::Report(Group& group, PersistSeq seq) {
+  while (group.reported.persisted() < seq)
+    Apply(group.batches.at(group.reported.persisted().value()), group.reported);
+}
+
+void SharedJournal::Judge(const Group& group) const {
+  for (Slot slot{1}; slot <= group.written.last_slot(); ++slot) {
+    const SharedEntry* const found = group.log->FindChosen(slot);
+    const bool is_owed =
+        slot > group.database.chosen_prefix() && slot <= group.reported.chosen_prefix();
+    PAXOS_CHECK("D1", is_owed == (found != nullptr), slot);
+    if (is_owed) PAXOS_CHECK("D1", *found == group.reported.Find(slot)->entry, slot);
+  }
+  std::size_t held = 0;
+  for (const auto& batch : writer_.shares().at(group.id).batches)
+    for (const Record& record : batch.records) held += RecordBytes(record);
+  PAXOS_CHECK("D2", held <= 4 * kFlushBytes, held);
+}
+
+void SharedJournal::Settle() {
+  for (Group& group : groups_) {
+    if (!group.log || group.hangs) continue;
+    while (!group.flushing.empty()) SyncDatabase(group);
+    while (syncing_ || writer_.has_news()) StepJournal();
+    PAXOS_CHECK("D1", group.reported.persisted() == group.written.persisted(), group.id);
+  }
+}
+
+void SharedJournal::Reattach(Group& group) {
+  group.hangs = false;
+  group.log->Flush();
+  while (!group.flushing.empty()) SyncDatabase(group);
+  writer_.Forget(group.id);
+  Attach(group);
+  while (syncing_ || writer_.has_news()) StepJournal();
+}
+
+void SharedJournal::Crash() {
+  if (syncing_ && random_.Chance(1, 2)) StepJournal();
+  auto content = ReadWithDamage().value_or(storage::detail::JournalContent{});
+  for (Group& group : groups_) {
+    group.log.reset();
+    group.flushing.clear();
+    if (has_damage_ && random_.Chance(1, 5)) continue;  // its directory cannot be opened now
+    Replay(group, content.shares);
+    content.shares.erase(std::exchange(group.id, {}));
+  }
+  writer_ = storage::detail::JournalWriter(std::move(content));
+  begins_generation_ = true;
+}
+
+Result<storage::detail::JournalContent> SharedJournal::ReadWithDamage() {
+  const std::uint64_t first = generation_.front().number;
+  const std::uint64_t first_lost = first + random_.Below(generation_.size());
+  const std::uint64_t lost = !has_damage_ || random_.Chance(1, 2) ? 0 : random_.Between(1, 3);
+  const bool ends_badly = first_lost + lost > generation_.back().number ||
+                          (has_damage_ && syncing_ && random_.Chance(1, 2));
+  storage::detail::JournalReader reader(first);
+  for (const auto& record : generation_) {
+    const bool is_lost = record.number >= first_lost && record.number < first_lost + lost;
+    if (!is_lost) reader.Take(*Decode<storage::detail::JournalRecord>(Encode(record)));
+    for (Group& group : groups_) {
+      const auto share = record.shares.find(group.id);
+      const bool has_votes = share != record.shares.end() && !share->second.batches.empty();
+      group.may_be_refused |= is_lost && (has_votes || record.number == first);
+      group.may_doubt |= ends_badly || lost > 1;
+    }
+  }
+  if (ends_badly) reader.OnUnknownLoss();
+  return reader.Finish(first);
+}
+
+void SharedJournal::Replay(Group& group, const storage::detail::JournalShares& shares) {
+  const auto share = shares.find(group.id);
+  const auto batches = share != shares.end()
+                           ? BatchesToReplay(share->second, group.database.persisted())
+                           : Status(ErrorCode::kDamaged, "it has no share");
+  PAXOS_CHECK("H1", batches.has_value() || group.may_be_refused, group.id);
+  counts_.refused += batches ? 0 : 1;
+  if (!batches) return;
+  for (const storage::NumberedBatch& batch : *batches) {
+    const storage::NumberedBatch& written = group.batches.at(group.database.persisted().value());
+    PAXOS_CHECK("A1", batch.records == written.records && !written.naming, batch.seq);
+    Apply(batch, group.database);
+  }
+  const bool doubts = share->second.is_in_doubt;
+  PAXOS_CHECK("N2", !doubts || group.may_doubt, group.id);
+  PAXOS_CHECK("D1", doubts || group.database.persisted() >= group.reported.persisted(), group.id);
+  counts_.replayed += batches->empty() ? 0 : 1;
+  counts_.in_doubt += doubts ? 1 : 0;
+}
+
+}  // namespace paxos::sim::detail
