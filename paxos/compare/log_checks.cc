@@ -8,6 +8,10 @@ namespace paxos::detail {
 namespace {
 
 constexpr Duration kBetweenLogChecks = std::chrono::seconds{1};
+// An idle group sends only one check in so many. It sends all of the first ones, since a peer that
+// has just started ignores them.
+constexpr std::uint32_t kIdleChecksPerSending = 10;
+constexpr std::uint32_t kFirstIdleChecks = 3;
 
 bool MayPrecede(const LogPosition& early, const LogPosition& late) {
   return early.last_first_ballot <= late.last_first_ballot && early.log_time <= late.log_time &&
@@ -67,6 +71,8 @@ void LogChecks::SendIfDue(const ReplicaView& view, Outbox& outbox, const Compare
       own != sent_.state || position.last_first_ballot != sent_.position.last_first_ballot;
   if (view.now < next_ && !has_news) return;
   next_ = view.now + kBetweenLogChecks;
+  idle_checks_ = !has_news && IsIdle(view) ? idle_checks_ + 1 : 0;
+  if (idle_checks_ > kFirstIdleChecks && idle_checks_ % kIdleChecksPerSending != 0) return;
   sent_ = {.prefix = view.prefix(), .position = position, .state = own};
   sent_.differs = view.Differs() && view.level() >= kInstanceLevel;
   std::erase_if(heard_, [&](const auto& each) { return !view.everyone().Lists(each.first); });
@@ -75,6 +81,15 @@ void LogChecks::SendIfDue(const ReplicaView& view, Outbox& outbox, const Compare
     message.log.has_forked = HasForkedFrom(node);
     if (node != view.self()) outbox.Send(node, message);
   }
+}
+
+bool LogChecks::IsIdle(const ReplicaView& view) const {
+  if (view.election.pings().empty() || !forked_.empty() || !differing_.empty()) return false;
+  return std::ranges::all_of(view.everyone().voters(), [&](NodeId node) {
+    if (node == view.self()) return sent_.prefix == view.prefix();
+    const auto heard = heard_.find(node);
+    return heard != heard_.end() && heard->second.prefix == view.prefix();
+  });
 }
 
 void LogChecks::On(const ReplicaView& view, NodeId from, const LogCheck& check) {

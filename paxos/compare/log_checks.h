@@ -31,7 +31,10 @@ class LogChecks {
 
   // At the end of a turn. It needs no timer, since heartbeats or election time-outs make turns.
   void SendIfDue(const ReplicaView& view, Outbox& outbox, const ComparedState& own);
-  void SendSoon() { next_ = Instant::min(); }
+  void SendSoon() {
+    next_ = Instant::min();
+    idle_checks_ = 0;
+  }
   void On(const ReplicaView& view, NodeId from, const LogCheck& check);
   // Sets or clears this node's mark, if a majority has saved one state at the slot of `own`.
   void JudgeOwnState(const ReplicaView& view, const ComparedState& own);
@@ -48,7 +51,8 @@ class LogChecks {
   template <class Archive>
   friend void serialize(Archive& ar, LogChecks& c, unsigned /*version*/) {
     ar& Named("next", c.next_) & Named("sent", c.sent_) & Named("heard", c.heard_) &
-        Named("forked", c.forked_) & Named("differing", c.differing_);
+        Named("forked", c.forked_) & Named("differing", c.differing_) &
+        Named("idle_checks", c.idle_checks_);
   }
 
  private:
@@ -59,11 +63,14 @@ class LogChecks {
     friend PAXOS_SERIALIZE(Heard, prefix, state);
   };
 
+  // The group is on trunks, and all its logs are equal and stand still.
+  [[nodiscard]] bool IsIdle(const ReplicaView& view) const;
   // kSame stands for any state that was saved at `slot`.
   [[nodiscard]] Likeness Progress(const ReplicaView& view, NodeId node, const Heard& heard,
                                   Slot slot) const;
 
   Instant next_ = Instant::min();
+  std::uint32_t idle_checks_ = 0;  // in a row
   LogCheck sent_;
   std::map<NodeId, Heard> heard_;
   std::set<NodeId> forked_;

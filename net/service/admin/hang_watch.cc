@@ -46,8 +46,10 @@ std::string HangWatch::Complaint() const {
 void HangWatch::Look() {
   const Work* work = work_.load(std::memory_order_relaxed);
   const std::uint64_t before = std::exchange(seen_, begun_.load(std::memory_order_relaxed));
+  const bool was_busy = looks_ > 0;
   looks_ = work != nullptr && seen_ == before ? looks_ + 1 : 0;
   if (looks_until_warning_ > 0) --looks_until_warning_;
+  if (!was_busy && looks_ == 0) return;
   std::unique_lock lock(mutex_);
   complaint_.clear();
   const std::chrono::milliseconds lasted = looks_ * kBetweenLooksForHangs;

@@ -58,9 +58,8 @@ OperatorReport::OperatorReport(net::Runtime& runtime, const SessionServer& sessi
       log_(std::move(log)),
       status_(std::move(status)),
       log_limit_name_(std::move(log_limit_name)),
-      look_(runtime) {
+      next_look_(net::Now() + kBetweenLooks) {
   runtime_.AddTurnHandler(*this);
-  look_.SetAfter(kBetweenLooks, [this] { TellTrouble(); });
 }
 
 OperatorReport::~OperatorReport() {
@@ -75,6 +74,7 @@ void OperatorReport::LogSlowTurns() {
 
 Instant OperatorReport::OnTurn(Instant now) {
   applied_before_ = std::exchange(applied_, sessions_.applied());
+  if (now >= next_look_) TellTrouble();  // it needs no timer, since the shell asks for turns
   if (sessions_.node().failed()) return kNever;
   TellLeader();
   TellOfRepair();
@@ -201,7 +201,7 @@ Instant OperatorReport::TellCatchingUp(Instant now) {
 
 // A verdict is logged once it has lasted from one look to the next.
 void OperatorReport::TellTrouble() {
-  look_.SetAfter(kBetweenLooks, [this] { TellTrouble(); });
+  next_look_ = net::Now() + kBetweenLooks;
   const NodeStatus status = status_();
   const NodeHealth& health = status.health;
   if (health.replies_differ_at && !std::exchange(is_difference_told_, true))

@@ -60,7 +60,7 @@ class OperatorReport final : private net::TurnHandler {
   std::string progress_;  // the last line about catching up
   Instant next_progress_{};
 
-  net::Timer look_;
+  Instant next_look_;
   ServerVerdict last_verdict_;  // as of the last look
   ServerVerdict told_verdict_{.state = ServerState::kServing, .is_ready = true};
   bool is_difference_told_ = false;
