@@ -1,11 +1,14 @@
 #include "net/service/host/host_journal.h"
 
+#include <atomic>
 #include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include "net/runtime.h"
 #include "net/service/host/budgets.h"
 #include "net/service/names.h"
+#include "paxos/threads.h"
 #include "storage/data_directory.h"
 #include "storage/journal/replay.h"
 
@@ -24,12 +27,7 @@ Status HostJournal::Open(std::function<void(const Status&)> on_failure) {
     if (Status moved = SetAsideIfUnneeded(content.error(), *groups); !moved.ok()) return moved;
     content = storage::detail::JournalContent{};
   }
-  for (const std::string& group : *groups) {
-    const Status replayed =
-        ReplayFrom(content->shares, group).Annotate(group + ": the journal is not replayed");
-    if (!replayed.ok()) log_(Severity::kError, replayed.message());
-    if (unreplayed_.ok()) unreplayed_ = replayed;
-  }
+  ReplayAll(content->shares, *groups);
   for (const auto& [id, share] : content->shares)
     log_(Severity::kWarning, "the journal keeps the end of the log of cluster " +
                                  ShortText(share.cluster) +
@@ -46,6 +44,38 @@ Status HostJournal::Open(std::function<void(const Status&)> on_failure) {
     lacks_room_ = opened.error().WithMessage(opened.error().message() +
                                              ". Make room, and open the host again");
   return Status::Ok();
+}
+
+// A replay mostly waits for syncs, so several run at a time.
+void HostJournal::ReplayAll(JournalShares& shares, const std::vector<std::string>& groups) {
+  std::map<ClusterId, JournalShares> by_cluster;
+  for (auto& [id, share] : std::exchange(shares, {}))
+    by_cluster[share.cluster].emplace(id, std::move(share));
+  std::vector<std::pair<JournalShares, Status>> replays;
+  replays.reserve(groups.size());
+  for (const std::string& group : groups)
+    replays.emplace_back(std::exchange(by_cluster[ClusterIdOf(group)], {}), Status::Ok());
+  std::atomic<std::size_t> next = 0;
+  const auto replay = [&] {
+    for (std::size_t i = next++; i < groups.size(); i = next++)
+      replays[i].second = ReplayFrom(replays[i].first, groups[i])
+                              .Annotate(groups[i] + ": the journal is not replayed");
+  };
+  std::vector<std::jthread> others;
+  try {
+    while (others.size() + 1 < std::min(options_.disk_threads, groups.size()))
+      others.push_back(paxos::detail::StartThread("q-log", replay));
+  } catch (const std::system_error&) {
+    // Fewer threads do it.
+  }
+  replay();
+  others.clear();
+  for (auto& [cluster, left] : by_cluster) shares.merge(left);
+  for (auto& [left, replayed] : replays) {
+    shares.merge(left);
+    if (!replayed.ok()) log_(Severity::kError, replayed.message());
+    if (unreplayed_.ok()) unreplayed_ = replayed;
+  }
 }
 
 Status HostJournal::Outcome() const {

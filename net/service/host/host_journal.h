@@ -39,6 +39,8 @@ class HostJournal {
  private:
   [[nodiscard]] Result<storage::Identity> IdentityOf(const std::string& group) const;
   Status SetAsideIfUnneeded(const Status& damage, const std::vector<std::string>& groups) const;
+  // Leaves the shares that are still needed.
+  void ReplayAll(storage::detail::JournalShares& shares, const std::vector<std::string>& groups);
   Status ReplayFrom(storage::detail::JournalShares& shares, const std::string& group) const;
   // Returns the last batch of its log.
   Result<PersistSeq> OpenOnce(const std::string& group, const storage::Identity& identity,
