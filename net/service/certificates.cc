@@ -1,5 +1,7 @@
 #include "net/service/certificates.h"
 
+#include <filesystem>
+
 #include "net/service/admin/authority_folder.h"
 #include "net/service/names.h"
 #include "storage/files/file_system.h"
@@ -35,7 +37,15 @@ Status CheckRequest(const CertificateRequest& request) {
             "a certificate needs authority, cluster, name and folder. One for many groups has "
             "groups in place of cluster"};
   if (!is_for_groups) return Status::Ok();
-  if (request.groups.empty() || !request.cluster.empty() ||
+  if (request.groups.empty())
+    return {ErrorCode::kInvalidArgument,
+            "a host's certificate needs groups, such as {\"shard-*\"}"};
+  std::error_code is_missing;
+  if (request.folder == request.authority ||
+      std::filesystem::equivalent(request.folder, request.authority, is_missing))
+    return {ErrorCode::kInvalidArgument,
+            "the authority's folder has its key: give the holder another"};
+  if (!request.cluster.empty() ||
       (request.holder != Holder::kHost && request.holder != Holder::kUser))
     return {ErrorCode::kInvalidArgument,
             "a certificate for many groups is for a host or a user, and has groups in place of "
@@ -75,8 +85,9 @@ Status IssueCertificate(const CertificateRequest& request) {
   }
   if (Status made = authority.Exists() ? Status::Ok() : authority.Make(); !made.ok()) return made;
   if (who.host.empty()) return authority.Issue(request.folder, {.who = who});
+  const bool is_renewal = there || (trusted && detail::IsThere(request.folder + "/tls.key"));
   const std::string record = request.authority + "/issued-hosts/" + who.host;
-  if (!there && detail::IsThere(record)) {
+  if (!is_renewal && detail::IsThere(record)) {
     return {
         ErrorCode::kConflict,
         "host " + who.host +

@@ -18,8 +18,7 @@ enum class Holder : std::uint8_t {
   kFounder,  // `name` is as in Founding::servers
   kJoiner,   // for one Join, in a new folder; `name` is not read
   kUser,     // a client; `name` has letters, digits and . _ - @
-  kHost,     // a Host, in all its `groups`; `name` is as in HostOptions::self, with the signs of a
-             // user
+  kHost,     // a Host, in all its `groups`; `name` is what precedes the = in HostOptions::self
 };
 
 struct CertificateRequest {

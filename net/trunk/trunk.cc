@@ -1,14 +1,13 @@
 #include "net/trunk/trunk.h"
 
-#include "net/tls/wanted_cluster.h"
-
 namespace paxos::net::detail {
 namespace {
 
 Status StatusOfChannel(ChannelEnd end) {
   switch (end) {
     case ChannelEnd::kNoSuchGroup:
-      return {ErrorCode::kUnavailable, kNoSuchGroupWords};
+      return {ErrorCode::kUnavailable,
+              "this host runs no such group: start the group there, or check its name"};
     case ChannelEnd::kOverloaded:
       return {ErrorCode::kOverloaded,
               "this host takes no more channels for the group: see HostOptions::clients_max"};

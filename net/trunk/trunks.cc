@@ -87,7 +87,10 @@ void Trunks::OnConnection(std::unique_ptr<Connection> connection, const Hello& /
   const bool is_known = options_.use == Use::kPeers ? !who.host.empty() : !who.groups.empty();
   if (tls_ != nullptr && !is_known)
     return OnGreetingFailed(connection->remote(),
-                            {ErrorCode::kNotPermitted, "it has no certificate for this port"});
+                            {ErrorCode::kNotPermitted,
+                             options_.use == Use::kPeers
+                                 ? "this port is for hosts: give clients the address for clients"
+                                 : "it has no certificate for many groups"});
   Add(std::make_shared<Trunk>(Multiplexer::Side::kListener))
       .Accept(std::move(connection), options_.port->channels());
 }

@@ -4,7 +4,6 @@
 
 #include "net/runtime.h"
 #include "net/service/protocol.h"
-#include "net/tls/wanted_cluster.h"
 
 namespace paxos::service::detail {
 
@@ -118,7 +117,7 @@ std::string CallErrors::WhyUnanswered(const AwaitedCall& awaited, bool is_connec
     return ". " + server_.endpoint + " is overloaded, or its log is full: see its status" + unsure;
   if (is_connected && replied_at_ > net::Now() - std::min(kNoticeHolds, awaited.limit / 2))
     return ". Other calls get their replies: keep fewer in flight, or raise the time-out" + unsure;
-  if (!has_connected_ && trouble_.find(net::detail::kNoSuchGroupWords) != std::string::npos)
+  if (!has_connected_ && trouble_.find("runs no such group") != std::string::npos)
     return " (" + trouble_ + ")" + unsure;
   return (trouble_.empty() ? "" : " (" + trouble_ + ")") +
          (has_connected_ ? ". A majority of the servers must be up"

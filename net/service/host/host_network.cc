@@ -67,7 +67,13 @@ Status HostNetwork::Open() {
 // Release 0.4 has ignored whatever else lay beside the groups' folders.
 Status HostNetwork::LoadCertificate() {
   if (options_.tls.empty()) return Status::Ok();
-  const net::Certified who = CertifiedIn(options_.tls).value_or(net::Certified{});
+  const std::optional<net::Certified> found = CertifiedIn(options_.tls);
+  if (!found && IsThere(options_.tls + "/tls.key")) {
+    const auto damaged = net::Tls::Load(options_.tls);
+    if (!damaged)
+      log_(Severity::kError, "this host has no certificate: " + damaged.error().message());
+  }
+  const net::Certified who = found.value_or(net::Certified{});
   if (who.groups.empty()) return Status::Ok();
   if (who.host != self_.name) {
     return {ErrorCode::kInvalidArgument, options_.tls + " has the certificate of " +
@@ -77,7 +83,16 @@ Status HostNetwork::LoadCertificate() {
   const auto tls = net::Tls::Load(options_.tls);
   if (!tls) return tls.error();
   tls_ = *tls;
-  certificate_watch_.emplace(runtime_, tls_, options_.tls, log_, nullptr);
+  const auto on_reload = [this, before = who](const Status& /*outcome*/) mutable {
+    const net::Certified after = tls_->identity().value_or(before);
+    for (const std::string& pattern : std::exchange(before, after).groups) {
+      if (net::detail::NamesGroup(after, pattern)) continue;
+      log_(Severity::kWarning, "the new certificate lacks " + pattern +
+                                   ". Groups that it does not name get no new connections here: "
+                                   "move them away, or issue it again");
+    }
+  };
+  certificate_watch_.emplace(runtime_, tls_, options_.tls, log_, on_reload);
   return Status::Ok();
 }
 

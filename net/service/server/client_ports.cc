@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "net/node_loop.h"
 #include "net/runtime.h"
 #include "net/service/admin/download.h"
 #include "net/service/certificates.h"
@@ -92,7 +93,8 @@ ClientPorts::ClientPorts(ClientPortEvents& events, Log log, paxos::detail::Backu
     : events_(events),
       clients_([this] { return std::make_unique<Port>(*this); },
                [log = std::move(log)](const std::string& remote, const Status& why) {
-                 log(Severity::kWarning, "client " + remote + ": " + ToText(why.message()));
+                 log(Severity::kWarning,
+                     "client " + remote + ": " + net::detail::WithoutControls(why.message()));
                },
                backups) {}
 

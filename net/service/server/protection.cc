@@ -1,5 +1,6 @@
 #include "net/service/server/protection.h"
 
+#include "net/service/admin/authority_folder.h"
 #include "net/service/client/shared_connections.h"
 #include "net/service/host/hosted_group.h"
 
@@ -39,6 +40,10 @@ Result<std::shared_ptr<net::Tls>> LoadTlsOf(const ServiceOptions& options, const
   if (options.tls.empty()) return std::shared_ptr<net::Tls>();
   if (options.hosted && options.hosted->is_on_trunks()) return TlsOfHostFor(options, setup);
   auto tls = net::Tls::Load(options.tls);
+  if (!tls && options.hosted && !detail::IsThere(options.tls))
+    return tls.error().Annotate(
+        "HostOptions::tls had no readable certificate of this host (tls.crt) at Host::Open, and "
+        "has no folder for this group");
   if (!tls) return tls;
   if (options.hosted) tls = (*tls)->ForGroup(options.hosted->name(), setup.cluster);
   const net::Certified wanted{setup.cluster, net::Certified::Role::kServer, setup.self.node};

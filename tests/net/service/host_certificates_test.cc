@@ -44,6 +44,16 @@ TEST_F(HostCertificateTest, TheNameOfAHostIsGivenOutOnce) {
   EXPECT_EQ(IssueCertificate(request).code(), ErrorCode::kInvalidArgument);
 }
 
+TEST_F(HostCertificateTest, ADamagedCertificateIsNamedAndCanBeIssuedAgain) {
+  std::filesystem::resize_file(CertifyFor({"*"}, Holder::kHost, "a") + "/tls.crt", 100);
+  has_host_certificates_ = false;
+  EXPECT_TRUE(Says(HostOf('a').Init("one", {Server('a')}).message(), "no readable certificate"));
+  EXPECT_TRUE(lines_.Await("tls.crt is cut short"));
+  StopHost('a');
+  has_host_certificates_ = true;
+  EXPECT_EQ(Init('a', "one", "a"), Status::Ok());
+}
+
 TEST_F(HostCertificateTest, AHostRefusesTheFolderOfAnother) {
   const auto host = Host::Open({.directory = folder_ / "data",
                                 .self = Server('a'),
@@ -86,6 +96,7 @@ TEST_F(HostCertificateTest, AHostIsRenewedForMoreGroupsWhileItRuns) {
       return Init(name, std::to_string(++tries), "ab").code() == ErrorCode::kNotPermitted;
     }));
   }
+  EXPECT_TRUE(lines_.Await("the new certificate lacks *"));
   FoundGroup("two", "ab");
   EXPECT_EQ(Init('a', "three", "ab").code(), ErrorCode::kNotPermitted);
   renew({"one", "t*"});
