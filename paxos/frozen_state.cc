@@ -2,16 +2,24 @@
 
 #include <utility>
 
+#include "paxos/large_string.h"
+
 namespace paxos {
 namespace {
 
 class Copy final : public FrozenState {
  public:
   explicit Copy(Result<std::string> state) : state_(std::move(state)) {}
+  ~Copy() override {
+    if (state_) detail::FreeInSlices(*state_);
+  }
+  Copy(const Copy&) = delete;
+  Copy& operator=(const Copy&) = delete;
+
   Status WriteTo(const Sink& sink) override { return state_ ? sink(*state_) : state_.error(); }
 
  private:
-  const Result<std::string> state_;
+  Result<std::string> state_;
 };
 
 }  // namespace
@@ -31,6 +39,12 @@ Result<std::string> ReadAll(FrozenState& state) {
 Result<std::string> ReadAll(const std::function<Status(const FrozenState::Sink& sink)>& write_to) {
   std::string bytes;
   const Status read = write_to([&bytes](std::string_view piece) {
+    if (bytes.size() + piece.size() > bytes.capacity()) {
+      std::string larger;
+      larger.reserve(2 * bytes.size() + piece.size());
+      larger.append(bytes).swap(bytes);
+      detail::FreeInSlices(larger);
+    }
     bytes += piece;
     return Status::Ok();
   });

@@ -38,12 +38,13 @@ const std::vector<Leak>& AllLeaks() {
 }
 
 // The archives of typed machines name the types that users may have, and compute with none. Where
-// the simulator's folders are does not reach a run.
+// the simulator's folders are does not reach a run, and nor does the address of a string that is
+// freed.
 const layering::Files& SimulatedFiles() {
   static const layering::Files files =
       layering::PureLockService()
           .And({"paxos/.*", "sim/.*"})
-          .Except({"paxos/threads\\.h", "paxos/typed/call_archive\\..*",
+          .Except({"paxos/large_string\\.cc", "paxos/threads\\.h", "paxos/typed/call_archive\\..*",
                    "paxos/typed/state_archive\\..*", "paxos/typed/standard_types\\.h",
                    "sim/paxsim/.*", "sim/tools/.*", "sim/machine/folders\\..*"});
   return files;

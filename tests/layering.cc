@@ -28,6 +28,8 @@ const std::vector<Part>& Parts() {
       {"paxos/codec/format", Files({"paxos/codec/format\\..*"}),
        std::regex("\"paxos/.*|<fmt/.*|" + kStd)},
       {"paxos/threads", Files({"paxos/threads\\.h"}), std::regex(kPosix + "|" + kStd)},
+      {"paxos/large_string", Files({"paxos/large_string\\.cc"}),
+       std::regex("\"paxos/.*|<sys/mman\\.h>|" + kStd)},
       {"paxos/typed", Files({"paxos/typed/.*"}),
        std::regex("\"paxos/.*|<boost/(serialization|archive|core)/.*|" + kStd)},
       {"paxos", Files({"paxos/.*"}), std::regex("\"paxos/.*|" + kIntrinsics + "|" + kStd)},

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/large_string.h"
 #include "paxos/session/table_on_disk.h"
 
 namespace paxos {
@@ -462,12 +463,15 @@ std::string SessionTable::Snapshot() const {
   writer.Write(sessions_);
   std::string inner = inner_.Snapshot();
   writer.Write(inner.size());
-  inner.insert(0, bytes);  // mostly in place, where a copy would double the memory
-  return inner;
+  // Mostly in place, where a copy would double the memory.
+  if (inner.size() + bytes.size() <= inner.capacity()) return std::move(inner.insert(0, bytes));
+  bytes += inner;
+  detail::FreeInSlices(inner);
+  return bytes;
 }
 
 Status SessionTable::SaveTo(const FrozenState::Sink& sink) const {
-  if (!IsSavedAsStream()) return sink(Snapshot());
+  if (!IsSavedAsStream()) return FrozenCopy(Snapshot())->WriteTo(sink);
   const Status written = WriteHead(sink, EncodeOwn());
   return written.ok() ? inner_.SaveTo(sink) : written;
 }
@@ -515,7 +519,13 @@ Status SessionTable::Restore(std::string_view snapshot) {
 Status SessionTable::RestoreFrom(StateSource& snapshot) {
   const Result<std::string> head = snapshot.Peek(kStreamFollows.size());
   if (!head) return head.error();
-  if (*head != kStreamFollows) return StateMachine::RestoreFrom(snapshot);
+  if (*head != kStreamFollows) {
+    Result<std::string> whole = snapshot.ReadRest();
+    if (!whole) return whole.error();
+    Status restored = Restore(*whole);
+    detail::FreeInSlices(*whole);
+    return restored;
+  }
   Result<Own> own =
       ReadSnapshot(snapshot, [this](StateSource& rest) { return inner_.RestoreFrom(rest); });
   if (!own) return own.error();
