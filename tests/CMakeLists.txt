@@ -274,6 +274,24 @@ if(QUORATE_PROGRAMS)
   set_tests_properties(DamageTest.NoServerIsSilentlyWrong PROPERTIES LABELS strikes TIMEOUT 5400 RUN_SERIAL ON
     ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONDONTWRITEBYTECODE=1")
 
+  # Real hosts of many groups.
+  add_executable(ledger_host hosts/ledger_host.cc)
+  target_link_libraries(ledger_host PRIVATE quorate::service)
+  add_dependencies(quorate_tests ledger_host)
+  # hosts_test(<name> <script> <flag>...)
+  function(hosts_test name script)
+    add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
+    set_tests_properties(${name} PROPERTIES LABELS strikes TIMEOUT 3600 RUN_SERIAL ON SKIP_RETURN_CODE 77
+      ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:ledger_host>;PYTHONDONTWRITEBYTECODE=1")
+  endfunction()
+  hosts_test(RealHostsTest.X1_EachCallCountsOnceInAnUpgradeAndUnderFaults hosts/faults_test
+    --upgrade-from 9cb2be6241b099ec97ec6f38bb7453290c926651 --dir ${CMAKE_CURRENT_BINARY_DIR})
+  hosts_test(RealHostsTest.X1_EachCallCountsOnceUnderFaultsWithTls hosts/faults_test
+    --tls --seconds 90 --seed 2 --dir ${CMAKE_CURRENT_BINARY_DIR})
+  hosts_test(RealHostsTest.ALargeSnapshotCausesNoElectionInOtherGroups hosts/snapshot_test
+    --dir ${CMAKE_CURRENT_BINARY_DIR})
+  hosts_test(DamageTest.NoGroupOnAJournalIsSilentlyWrong storage/damage_campaign --journal --trials 60)
+
   # SQLite of Debian 12, of Ubuntu 24.04, and the newest.
   set(with_sqlite ${CMAKE_CURRENT_SOURCE_DIR}/storage/with_sqlite)
   set(newest_sqlite 3.54.1)
