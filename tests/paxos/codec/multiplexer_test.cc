@@ -123,4 +123,23 @@ TEST_F(MultiplexerTest, RefusesARecordThatIsCutShortOrHasAnUnknownEnd) {
   EXPECT_EQ(listener_.channels(), 0U);
 }
 
+TEST_F(MultiplexerTest, BulkGoesOnWhileShortMessagesFillEachFrame) {
+  dialer_ = Multiplexer(Multiplexer::Side::kDialer, {kLimits.window_bytes, kLimits.turn_bytes});
+  const ChannelId bulk = OpenWith(std::string(1000, 'x'));
+  PassFrame(dialer_, listener_);
+  const std::size_t before = dialer_.unsent(bulk);
+  for (int i = 0; i < 6; ++i) OpenWith(std::string(kLimits.turn_bytes, 'y'));
+  PassFrame(dialer_, listener_);
+  EXPECT_LT(dialer_.unsent(bulk), before);
+}
+
+TEST_F(MultiplexerTest, CreditThatComesWithBytesWakesTheWriter) {
+  const ChannelId id = OpenWith(std::string(1500, 'x'));
+  PassAll();
+  listener_.Read(id);
+  listener_.Write(id, "answer");
+  PassAll();
+  EXPECT_EQ(dialer_.unsent(id), 0U);
+}
+
 }  // namespace paxos::detail::multiplexer_test

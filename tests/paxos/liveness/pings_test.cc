@@ -141,4 +141,35 @@ TEST_F(RestTest, APreVoteOfTheLeaderEndsItsGrace) {
   EXPECT_TRUE(GrantsPreVoteTo(n2));
 }
 
+TEST_F(RestTest, AFollowerIsNotOverdueAtOnceWhenARestingLeaderDies) {
+  Follow();
+  Wait(900ms);
+  replica_->OnLinkDown(now_, n2);
+  EXPECT_FALSE(replica_->election().IsOverdue(now_ + 400ms));
+  EXPECT_TRUE(replica_->election().IsOverdue(now_ + 600ms));
+}
+
+TEST_F(RestTest, ALeaderStepsDownOneTimeoutAfterThePingsStop) {
+  Lead();
+  for (const NodeId peer : {n2, n3}) replica_->OnPings(now_, peer, Pings::kMissed);
+  Wait(450ms);
+  EXPECT_TRUE(replica_->IsLeading());
+  Wait(100ms);
+  EXPECT_FALSE(replica_->IsLeading());
+}
+
+TEST_F(RestTest, ALeaderBeatsSoonAfterSlotsThatAreChosenOutOfOrder) {
+  Lead();
+  const Slot before = replica_->learner().prefix();
+  for (std::uint64_t i = 1; i <= 3; ++i)
+    replica_->Propose(now_, P(i), std::string(replica_->options().batch_bytes_max * 2 / 3, 'x'));
+  Wait(1ms);
+  const Slot last = replica_->proposer().leading()->window.rbegin()->first;
+  ASSERT_GT(last, before.next());
+  for (std::uint64_t slot = last.value(); slot > before.value(); --slot)
+    Hear(n2, Accepted{B(1, 1), Slot{slot}});
+  ASSERT_TRUE(replica_->proposer().leading()->window.empty());
+  EXPECT_EQ(BeatsWithin(60ms), 1);
+}
+
 }  // namespace paxos::pings_test
