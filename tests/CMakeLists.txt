@@ -342,6 +342,10 @@ add_test(NAME CaseTest.N2_AnAttemptBeforeTheFirstHeartbeatCounts
   COMMAND paxsim run --seed 681000569 --workload ledger --noise 30 --without batches pings)
 set_tests_properties(CaseTest.N2_AnAttemptBeforeTheFirstHeartbeatCounts PROPERTIES LABELS process)
 
+add_test(NAME CaseTest.AWatchFromBeforeTheFirstRevisionIsNotCompacted
+  COMMAND paxsim run --seed 791002273 --workload doors --noise 30)
+set_tests_properties(CaseTest.AWatchFromBeforeTheFirstRevisionIsNotCompacted PROPERTIES LABELS process)
+
 # All peers refuse a node in doubt, and two refuse again when the slots exist.
 add_test(NAME CaseTest.N2_ANodeAsksAnewForSlotsThatDidNotExist COMMAND paxsim run --seed 771000000 --workload locks --without pings)
 set_tests_properties(CaseTest.N2_ANodeAsksAnewForSlotsThatDidNotExist PROPERTIES LABELS process)

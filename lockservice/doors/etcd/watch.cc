@@ -79,9 +79,9 @@ class Watches {
     }
     while (asked.watch_id == 0 && watchers_.contains(next_id_)) ++next_id_;
     const std::int64_t id = asked.watch_id != 0 ? asked.watch_id : next_id_++;
-    watchers_[id] = {
-        asked, span,
-        asked.start_revision > 0 ? RevisionOf(asked.start_revision - 1) : call_.feed().revision};
+    const Revision current = std::max(call_.feed().revision, Revision{1});  // as the header says
+    watchers_[id] = {asked, span,
+                     asked.start_revision > 0 ? RevisionOf(asked.start_revision - 1) : current};
     watchers_[id].told = call_.feed().applied;
     if (asked.start_revision > 0) LookForMissedEnd(id);
     share_.Resize(watchers_.size());
