@@ -130,6 +130,9 @@ endfunction()
 # What `./dev demo` needs.
 add_custom_target(quorate_programs)
 
+if(QUORATE_PROGRAMS OR QUORATE_TESTS)
+  add_subdirectory(cli)
+endif()
 foreach(component IN LISTS components)
   string(REGEX REPLACE "^service$" "net/service" folder ${component})
   add_subdirectory(${folder})

@@ -20,21 +20,21 @@ if("${commit}" STREQUAL "")
 endif()
 
 set(generated ${PROJECT_BINARY_DIR}/generated)
-file(CONFIGURE OUTPUT ${generated}/lockservice/version.h CONTENT [=[
+file(CONFIGURE OUTPUT ${generated}/cli/version.h CONTENT [=[
 #pragma once
 
-namespace lockservice {
+namespace paxos::cli {
 const char* VersionAndCommit();
 // What lockd says at its start if the libraries were compiled without optimization; else null.
 const char* UnoptimizedWarning();
 }
 ]=])
-file(CONFIGURE OUTPUT ${generated}/lockservice/version.cc @ONLY CONTENT [=[
-#include "lockservice/version.h"
+file(CONFIGURE OUTPUT ${generated}/cli/version.cc @ONLY CONTENT [=[
+#include "cli/version.h"
 
-const char* lockservice::VersionAndCommit() { return "@PROJECT_VERSION@ (commit @commit@)"; }
+const char* paxos::cli::VersionAndCommit() { return "@PROJECT_VERSION@ (commit @commit@)"; }
 
-const char* lockservice::UnoptimizedWarning() {
+const char* paxos::cli::UnoptimizedWarning() {
 #ifdef __OPTIMIZE__
   return nullptr;
 #else
@@ -42,5 +42,5 @@ const char* lockservice::UnoptimizedWarning() {
 #endif
 }
 ]=])
-add_library(quorate_version STATIC ${generated}/lockservice/version.cc)
+add_library(quorate_version STATIC ${generated}/cli/version.cc)
 target_include_directories(quorate_version PUBLIC ${generated})

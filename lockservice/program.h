@@ -1,30 +1,14 @@
-// What lockd and lockctl do first of all.
+// net/service/program/program.h, under the names that the lock service has released.
 #pragma once
 
-#include <cstddef>
-#include <functional>
-
 #include "lockservice/line_writer.h"
+#include "net/service/program/program.h"
 
 namespace lockservice {
 
-// Where the process says on stderr what people should know, after BeginProgram. Nothing that it
-// does waits for whoever reads that. At its end it waits for a second, if need be.
-LineWriter& ErrorLines();
-
-// From now on a broken invariant (PAXOS_CHECK) prints its line, with the program's name in front,
-// and ends the process with kBug, after `at_bug`: it must not say another word. An exception that
-// nobody catches calls `at_bug` too, is named, and aborts the process. Standard files that
-// whoever started the program has closed are open: what is opened next must not become the place
-// where errors go.
-void BeginProgram(const char* name, void (*at_bug)() = nullptr);
-
-// The exit code of `main`; of a program that the system gives no file descriptor, thread or the
-// like, kSystem, with its line.
-int ExitCodeOfMain(const std::function<int()>& main);
-
-// As many open files as the system allows, and how many that are. For a server: when they run out,
-// its log fails.
-std::size_t RaiseFileLimit();
+using paxos::cli::BeginProgram;
+using paxos::cli::ErrorLines;
+using paxos::cli::ExitCodeOfMain;
+using paxos::cli::RaiseFileLimit;
 
 }  // namespace lockservice

@@ -50,6 +50,8 @@ const std::vector<Part>& Parts() {
        std::regex("\"(paxos|storage|net)/.*|<boost/asio/.*|" + kPosix + "|" + kStd)},
       {"net", Files({"net/.*"}),
        std::regex("\"(paxos|net(?!/service))/.*|<(boost|fmt)/.*|" + kPosix + "|" + kStd)},
+      {"cli", Files({"cli/.*"}),
+       std::regex("\"(paxos|net|cli)/.*|<boost/json/.*|" + kPosix + "|" + kStd)},
       {"the pure part of lockservice", PureLockService(),
        std::regex("\"(paxos|lockservice)/.*|<fmt/.*|" + kStd)},
       {"the scripts of the Redis door",
@@ -61,7 +63,7 @@ const std::vector<Part>& Parts() {
               "lockservice/doors/etcd/proto_form\\.h"}),
        std::regex("\"(paxos|net|lockservice)/.*|<(nghttp2|protozero)/.*|" + kStd)},
       {"lockservice", Files({"lockservice/.*"}),
-       std::regex("\"(paxos|storage|net|lockservice)/.*|<(boost|fmt|spdlog|CLI|openssl)/.*|" +
+       std::regex("\"(paxos|storage|net|cli|lockservice)/.*|<(boost|fmt|spdlog|CLI|openssl)/.*|" +
                   kPosix + "|" + kStd)},
       {"the doors in paxsim", Files({"sim/locks/doors/.*"}),
        std::regex("\"(paxos|sim|lockservice)/.*|<(boost/json|fmt|nghttp2)/.*|" + kStd)},

@@ -223,7 +223,7 @@ TEST(LayeringTest, EveryFileOfTheTreeKeepsTheRules) {
   const fs::path root = QUORATE_SOURCE_DIR;
   std::vector<std::string> paths;
   for (const char* folder :
-       {"paxos", "storage", "net", "lockservice", "sim", "tests", "bench", ".ci"}) {
+       {"paxos", "storage", "net", "cli", "lockservice", "sim", "tests", "bench", ".ci"}) {
     for (const auto& entry : fs::recursive_directory_iterator(root / folder)) {
       if (!entry.is_regular_file() || !IsText(entry.path())) continue;
       CountViolations(root, entry.path());

@@ -28,7 +28,7 @@ std::vector<std::string> PagesOfTheManual() {
   const std::filesystem::path root = QUORATE_SOURCE_DIR;
   std::vector<std::string> pages{"README.md", "CONTRIBUTING.md", "SECURITY.md"};
   for (const char* folder :
-       {"bench", "deploy", "docs", "lockservice", "net", "paxos", "sim", "storage", "tests"})
+       {"bench", "cli", "deploy", "docs", "lockservice", "net", "paxos", "sim", "storage", "tests"})
     for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder))
       if (entry.path().extension() == ".md")
         pages.push_back(entry.path().lexically_relative(root).string());

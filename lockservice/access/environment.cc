@@ -7,10 +7,6 @@
 
 namespace lockservice::detail {
 
-std::string WithoutLineEnd(std::string_view text) {
-  return std::string(text.substr(0, text.find_last_not_of("\r\n") + 1));
-}
-
 std::string Variable(const char* name) {
   const char* const value = std::getenv(name);
   return value == nullptr ? "" : WithoutLineEnd(value);

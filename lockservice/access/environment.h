@@ -6,11 +6,12 @@
 #include <string_view>
 
 #include "lockservice/client/identity_io.h"
+#include "net/service/program/arguments.h"
 #include "paxos/result.h"
 
 namespace lockservice::detail {
 
-std::string WithoutLineEnd(std::string_view text);
+using paxos::cli::WithoutLineEnd;
 
 // Without its line end. Empty if it is not set.
 std::string Variable(const char* name);

@@ -4,8 +4,6 @@
 #include <boost/json/serialize.hpp>
 #include <cstdio>
 
-#include "lockservice/text/encodings.h"
-
 namespace lockservice {
 
 namespace json = boost::json;
@@ -16,13 +14,6 @@ namespace {
 
 std::string TwoDigits(std::int64_t number) {
   return (number < 10 ? "0" : "") + std::to_string(number);
-}
-
-// Character cells, near enough: continuation bytes take none.
-std::size_t Width(const std::string& text) {
-  return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), [](char c) {
-    return (static_cast<unsigned char>(c) & 0xc0) != 0x80;
-  }));
 }
 
 }  // namespace
@@ -52,28 +43,6 @@ std::string HumanBound(Duration duration) {
   return HumanDuration((duration + step - 1ns) / step * step);
 }
 
-std::string Table(const std::vector<std::vector<std::string>>& rows) {
-  std::vector<std::size_t> widths;
-  for (const auto& row : rows) {
-    widths.resize(std::max(widths.size(), row.size()));
-    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], Width(row[i]));
-  }
-  std::string out;
-  for (const auto& row : rows) {
-    for (std::size_t i = 0; i < row.size(); ++i) {
-      out += row[i];
-      const bool is_last = i + 1 == row.size();
-      if (!is_last) out += std::string(widths[i] - Width(row[i]) + 2, ' ');
-    }
-    out += '\n';
-  }
-  return out;
-}
-
-std::string Counted(std::uint64_t count, const std::string& noun) {
-  return std::to_string(count) + ' ' + noun + (count == 1 ? "" : "s");
-}
-
 const char* ModeWord(Mode mode) {
   if (mode == Mode::kExclusive) return "exclusive";
   return mode == Mode::kShared ? "shared" : Name(mode);
@@ -88,16 +57,6 @@ std::string PlacesText(const std::vector<std::uint32_t>& places) {
 
 std::int64_t WholeMs(Duration duration) {
   return std::max<std::int64_t>(std::chrono::duration_cast<milliseconds>(duration).count(), 0);
-}
-
-void AddText(json::object& object, const std::string& field, std::string_view text) {
-  object[field] = AsUtf8(text);
-  if (!IsUtf8(text)) object[field + "_base64"] = EncodeBase64(text);
-}
-
-void AddId(json::object& object, const std::string& field, std::uint64_t id) {
-  object[field] = id;
-  object[field + "_id"] = std::to_string(id);
 }
 
 json::value HolderToJson(const std::optional<Holder>& holder, paxos::LogTime now) {
@@ -128,8 +87,6 @@ json::object ValueToJson(const ValueView& value) {
   AddId(object, "session", value.session.value());
   return object;
 }
-
-void PrintJson(const json::value& value) { std::printf("%s\n", json::serialize(value).c_str()); }
 
 int PrintOutcome(const Settings& settings, const json::object& object, const std::string& line) {
   if (settings.format == OutputFormat::kJson)

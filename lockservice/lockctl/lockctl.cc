@@ -9,23 +9,16 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "cli/line.h"
+#include "cli/version.h"
 #include "lockservice/access/environment.h"
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/help.h"
-#include "lockservice/lockctl/line.h"
+#include "lockservice/lockctl/lockctl.h"
 #include "lockservice/lockctl/signals.h"
-#include "lockservice/lockctl/text.h"
 #include "lockservice/program.h"
-#include "lockservice/version.h"
 
 namespace lockservice {
-
-void Say(const std::string& text) { ErrorLines().Write("lockctl: " + WithoutControls(text)); }
-
-int Fail(ExitCode code, const std::string& text) {
-  Say(text);
-  return static_cast<int>(code);
-}
 
 namespace {
 
@@ -102,7 +95,7 @@ Status SetEndpoints(Common& common) {
 
 // "lockctl run backup.sh". Whoever may read a lock sees this, so the program's arguments are left
 // out, also those that a mistake has put into its name.
-std::string TitleOf(const Command& command) {
+std::string TitleOf(const Syntax& command) {
   std::string title = std::string("lockctl ") + command.help().name;
   if (command.program() == nullptr || command.program()->empty()) return title;
   const std::string& word = command.program()->front();
@@ -110,7 +103,7 @@ std::string TitleOf(const Command& command) {
   return title + ' ' + path.substr(path.rfind('/') + 1);
 }
 
-Status SetIdentity(Settings& settings, const Command& command) {
+Status SetIdentity(Settings& settings, const Syntax& command) {
   settings.identity_files = detail::WithVariables(settings.identity_files);
   paxos::Result<ClientIdentity> identity = detail::ReadIdentityOrVariable(settings.identity_files);
   if (!identity.has_value()) return identity.error();
@@ -130,11 +123,6 @@ std::list<Command> AllCommands() {
           LeaderCommand()};
 }
 
-int PrintText(const std::string& text) {
-  std::fputs(text.c_str(), stdout);
-  return 0;
-}
-
 Status ReadRest(const Line& line, Common& common) {
   if (line.command() == nullptr)
     return {paxos::ErrorCode::kInvalidArgument, "which command? lockctl --help lists them"};
@@ -152,33 +140,22 @@ int Main(int argc, char** argv) {
   Common common;
   const Options options = CommonOptions(common);
   std::list<Command> commands = AllCommands();
-  commands.push_back(ManualCommand(options, commands));
-  commands.push_back(CompletionCommand(options, commands));
-  Line line(options, commands);
+  AddManualAndCompletion(kLockctlHelp, options, commands);
+  const Syntaxes syntaxes = SyntaxesOf(commands);
+  Line line(options, syntaxes);
   const Status split = line.Split(argc, argv);
   const Status read = line.ReadOptions();
-  const Command* const command = line.command();
+  const auto* const command = static_cast<const Command*>(line.command());
   const bool is_acquire = command == nullptr || std::strcmp(command->help().name, "acquire") == 0;
   may_be_evaluated &= is_acquire && common.settings.format == OutputFormat::kHuman;
   if (line.Has("--help"))
-    return PrintText(command == nullptr ? HelpOfAll(options, commands) : HelpOf(*command));
+    return PrintText(command == nullptr ? HelpOfAll(kLockctlHelp, options, syntaxes)
+                                        : HelpOf(*command));
   if (line.Has("--version")) return PrintText(std::string("lockctl ") + VersionAndCommit() + "\n");
   const Status status = !split.ok() ? split : !read.ok() ? read : ReadRest(line, common);
   if (status.ok()) return command->Perform(common.settings);
   const std::string name = command == nullptr ? "" : std::string(command->help().name) + ": ";
   return Fail(ExitCode::kUsage, name + status.message());
-}
-
-// What could not be written was not said: the disk is full, or the reader has left.
-int AfterWriting(int exit_code) {
-  const bool was_lost = std::ferror(stdout) != 0;
-  errno = 0;
-  if (std::fflush(stdout) == 0 && close(STDOUT_FILENO) == 0 && !was_lost) return exit_code;
-  constexpr int kLost = static_cast<int>(ExitCode::kDisk);
-  if (exit_code == kLost) return exit_code;  // and why has been said
-  Say("the output could not be written" +
-      (errno == 0 ? "" : std::string(": ") + std::strerror(errno)));
-  return exit_code == 0 ? kLost : exit_code;
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/output.h"
 #include "lockservice/client/identity_io.h"
 #include "lockservice/exit_code.h"
 #include "lockservice/guard/guard.h"
@@ -15,6 +16,8 @@
 #include "paxos/session/id.h"
 
 namespace lockservice {
+
+using namespace paxos::cli;
 
 enum class OutputFormat : std::uint8_t { kHuman, kJson };
 
@@ -60,10 +63,5 @@ struct GuardFlags {
   std::vector<std::string> command{};
 };
 int RunGuarded(const GuardFlags& flags);
-
-// "lockctl: text" on stderr, on one line and without control characters.
-void Say(const std::string& text);
-// Says `text`; `code` as a number.
-int Fail(ExitCode code, const std::string& text);
 
 }  // namespace lockservice

@@ -27,23 +27,6 @@ lockctl verify -o json)",
 75 none differs, but not all took part; 77 no permission)",
 };
 
-boost::json::object JsonOf(const paxos::StateComparison& comparison) {
-  boost::json::array members;
-  for (const paxos::ComparedMember& member : comparison.members) {
-    boost::json::object object = {{"name", member.name}, {"state", ShortText(member.likeness)}};
-    AddId(object, "node", member.node.value());
-    if (member.bytes > 0) {
-      object["bytes"] = member.bytes;
-      object["checksum"] = member.checksum;
-    }
-    members.push_back(std::move(object));
-  }
-  return {{"slot", comparison.slot.value()},
-          {"same", comparison.AreAllSame()},
-          {"differs", !comparison.Complaint().empty()},
-          {"members", std::move(members)}};
-}
-
 int VerifyAll(const Settings& settings) {
   const auto comparison = paxos::service::detail::VerifyStates(SourceOf(settings, nullptr));
   if (!comparison) {
@@ -53,7 +36,7 @@ int VerifyAll(const Settings& settings) {
                 "nothing was compared: " + why.message());
   }
   if (settings.format == OutputFormat::kJson)
-    PrintJson(JsonOf(*comparison));
+    PrintJson(ComparisonToJson(*comparison));
   else
     std::printf("%s", Describe(*comparison).c_str());
   if (comparison->AreAllSame()) return 0;

@@ -8,6 +8,7 @@
 #include <string>
 #include <tuple>
 
+#include "cli/version.h"
 #include "lockservice/access/environment.h"
 #include "lockservice/access/rules.h"
 #include "lockservice/cluster_file/cluster_file.h"
@@ -17,7 +18,6 @@
 #include "lockservice/lockd/options/serving.h"
 #include "lockservice/lockd/options/words.h"
 #include "lockservice/program.h"
-#include "lockservice/version.h"
 
 namespace lockservice {
 
@@ -260,7 +260,8 @@ ExitCode Explain(const CLI::App& app, const CLI::ParseError& error) {
 int Main(int argc, char** argv) {
   CLI::App app("lockd: a node of Quorate's lock service");
   app.footer(kFooter);
-  app.set_version_flag("-V,--version", std::string("lockd ") + VersionAndCommit(), "The version");
+  app.set_version_flag("-V,--version", std::string("lockd ") + paxos::cli::VersionAndCommit(),
+                       "The version");
   app.require_subcommand(1);
   DevFlags dev_flags;
   GenesisFlags genesis_flags;

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "cli/version.h"
 #include "lockservice/lockd/directory/notes.h"
 #include "lockservice/lockd/directory/serial.h"
 #include "lockservice/lockd/doors.h"
@@ -20,7 +21,6 @@
 #include "lockservice/lockd/upkeep.h"
 #include "lockservice/program.h"
 #include "lockservice/server/server_io.h"
-#include "lockservice/version.h"
 #include "net/runtime.h"
 #include "net/service/shell.h"
 #include "net/slices.h"
@@ -282,7 +282,7 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   spdlog::info("node {} of cluster {}: peers on {}, clients on {}, {} commands applied",
                plan.self.id.value(), plan.cluster.value(), ShortText(plan.listen_peer),
                ShortText(plan.listen_client), lockd->server().applied().value());
-  if (const char* warning = UnoptimizedWarning()) spdlog::warn("{}", warning);
+  if (const char* warning = paxos::cli::UnoptimizedWarning()) spdlog::warn("{}", warning);
   TellOfBounds(flags, plan);
   lockd->TellOfBatching();
   for (const Address& address : {plan.listen_peer, plan.listen_client}) WarnIfUnreachable(address);

@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "lockservice/doors/encodings.h"
 #include "lockservice/doors/http/json_object.h"
-#include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::consul {
 namespace {

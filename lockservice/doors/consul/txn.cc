@@ -5,8 +5,8 @@
 
 #include "lockservice/cluster_file/json_text.h"
 #include "lockservice/doors/consul/entry.h"
+#include "lockservice/doors/encodings.h"
 #include "lockservice/doors/http/json_object.h"
-#include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::consul {
 namespace {

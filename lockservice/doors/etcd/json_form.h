@@ -10,9 +10,9 @@
 #include <type_traits>
 
 #include "lockservice/cluster_file/json_text.h"
+#include "lockservice/doors/encodings.h"
 #include "lockservice/doors/etcd/messages.h"
 #include "lockservice/doors/http/json_object.h"
-#include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::etcd {
 

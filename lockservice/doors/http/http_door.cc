@@ -2,9 +2,9 @@
 #include <utility>
 
 #include "lockservice/doors/door.h"
+#include "lockservice/doors/http/message.h"
 #include "lockservice/doors/http/router.h"
 #include "lockservice/doors/http/server/http_server.h"
-#include "lockservice/doors/http/server/wire.h"
 
 namespace lockservice::doors {
 namespace {

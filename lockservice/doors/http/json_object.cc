@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "lockservice/text/encodings.h"
+#include "lockservice/doors/encodings.h"
 
 namespace lockservice::doors::http {
 
@@ -13,31 +13,6 @@ std::string AsUtf8(std::string_view bytes) {
     text += next.point ? next.bytes : "\xef\xbf\xbd";
   }
   return text;
-}
-
-std::string JsonString(std::string_view bytes) {
-  std::string json = "\"";
-  json.reserve(bytes.size() + 2);
-  const auto is_plain = [](unsigned char c) {
-    return c >= 0x20 && c < 0x7f && c != '"' && c != '\\';
-  };
-  for (;;) {
-    const std::string_view plain(bytes.begin(), std::ranges::find_if_not(bytes, is_plain));
-    json += plain;
-    bytes.remove_prefix(plain.size());
-    if (bytes.empty()) break;
-    const Character next = TakeCharacter(bytes);
-    if (!next.point) {
-      json += "\\ufffd";
-    } else if (*next.point < 0x20 || *next.point == 0x7f) {
-      json += "\\u00" + EncodeHex(next.bytes);
-    } else {
-      if (*next.point == '"' || *next.point == '\\') json += '\\';
-      json += next.bytes;
-    }
-  }
-  json += '"';
-  return json;
 }
 
 JsonObject& JsonObject::Text(std::string_view key, std::string_view text) {

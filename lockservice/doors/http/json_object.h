@@ -8,14 +8,13 @@
 #include <utility>
 #include <vector>
 
+#include "lockservice/doors/http/message.h"
 #include "paxos/time.h"
 
 namespace lockservice::doors::http {
 
 // What a client reads from JsonString(bytes).
 std::string AsUtf8(std::string_view bytes);
-// A JSON string. Each byte that is not part of UTF-8 becomes U+FFFD.
-std::string JsonString(std::string_view bytes);
 
 // Keys are ours, and are not escaped.
 class JsonObject {

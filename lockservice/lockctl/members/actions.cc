@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "lockservice/arguments.h"
+#include "lockservice/lockctl/lockctl.h"
 #include "lockservice/lockctl/members/roster.h"
-#include "lockservice/lockctl/text.h"
 
 namespace lockservice {
 namespace {

@@ -116,13 +116,6 @@ std::string MemberName(const paxos::MemberInfo& member) {
   return member.name.empty() ? TitleOf(member) : Printable(member.name);
 }
 
-json::object VerdictToJson(const paxos::ServerVerdict& verdict) {
-  json::object object = {{"state", ShortText(verdict.state)}, {"ready", verdict.is_ready}};
-  AddText(object, "reason", verdict.reason);
-  AddText(object, "next_step", verdict.next_step);
-  return object;
-}
-
 void SayVerdict(const std::string& server, const paxos::ServerVerdict& verdict) {
   if (verdict.reason.empty()) return;
   std::fflush(stdout);

@@ -12,7 +12,6 @@ namespace lockservice {
 // Its name, or "node 17" if it has none.
 std::string MemberName(const paxos::MemberInfo& member);
 
-boost::json::object VerdictToJson(const paxos::ServerVerdict& verdict);
 // On stderr, if the verdict has a reason.
 void SayVerdict(const std::string& server, const paxos::ServerVerdict& verdict);
 

@@ -5,7 +5,7 @@
 #include <thread>
 #include <utility>
 
-#include "lockservice/lockctl/text.h"
+#include "lockservice/lockctl/lockctl.h"
 
 namespace lockservice {
 namespace {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "lockservice/client/deadline_io.h"
-#include "lockservice/lockctl/text.h"
+#include "lockservice/lockctl/lockctl.h"
 #include "lockservice/program.h"
 #include "paxos/threads.h"
 

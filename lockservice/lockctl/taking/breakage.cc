@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "lockservice/lockctl/text.h"
+#include "lockservice/lockctl/lockctl.h"
 
 namespace lockservice {
 namespace {

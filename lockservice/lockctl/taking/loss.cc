@@ -1,8 +1,8 @@
 #include "lockservice/lockctl/taking/loss.h"
 
+#include "lockservice/lockctl/lockctl.h"
 #include "lockservice/lockctl/taking/lock_options.h"
 #include "lockservice/lockctl/taking/take_lock.h"
-#include "lockservice/lockctl/text.h"
 
 namespace lockservice {
 namespace {

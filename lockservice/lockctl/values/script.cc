@@ -4,7 +4,7 @@
 #include <array>
 #include <vector>
 
-#include "lockservice/lockctl/text.h"
+#include "lockservice/lockctl/lockctl.h"
 #include "lockservice/protocol.h"
 
 namespace lockservice {

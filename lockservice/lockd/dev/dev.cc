@@ -10,13 +10,13 @@
 #include <optional>
 #include <string>
 
+#include "cli/version.h"
 #include "lockservice/lockd/dev/folder.h"
 #include "lockservice/lockd/dev/ports.h"
 #include "lockservice/lockd/dev/server_process.h"
 #include "lockservice/lockd/dev/welcome.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/program.h"
-#include "lockservice/version.h"
 
 namespace lockservice::dev {
 namespace {
@@ -179,7 +179,7 @@ ExitCode Dev(const DevFlags& flags) {
   }
   if (const paxos::Status prepared = folder.Prepare(*places); !prepared.ok())
     return Complain(prepared);
-  if (const char* warning = UnoptimizedWarning())
+  if (const char* warning = paxos::cli::UnoptimizedWarning())
     dev::TellUser(std::string("Note: ") + warning + ".");
   for (const std::string& note : ports.notes()) dev::TellUser(note);
   return dev::Supervisor(signals, folder, *places).Run();

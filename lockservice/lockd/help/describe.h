@@ -5,10 +5,14 @@
 #include <CLI/CLI.hpp>
 #include <string>
 
+#include "cli/description.h"
 #include "lockservice/roff.h"
-#include "lockservice/text/description.h"
 
 namespace lockservice {
+
+using paxos::cli::CommandDescription;
+using paxos::cli::OptionDescription;
+using paxos::cli::ProgramDescription;
 
 inline OptionDescription DescriptionOf(const CLI::Option& option) {
   OptionDescription description{.help = option.get_description(),

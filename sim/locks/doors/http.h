@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "lockservice/text/encodings.h"
+#include "lockservice/doors/encodings.h"
 #include "paxos/check.h"
 #include "sim/locks/doors/dialect.h"
 

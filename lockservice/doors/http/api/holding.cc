@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "lockservice/doors/encodings.h"
 #include "lockservice/doors/http/api/calls.h"
 #include "lockservice/doors/http/api/views.h"
-#include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::http {
 namespace {

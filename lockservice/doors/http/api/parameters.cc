@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "lockservice/arguments.h"
+#include "lockservice/doors/encodings.h"
 #include "lockservice/doors/http/json_object.h"
-#include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::http {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "lockservice/text/encodings.h"
+#include "lockservice/doors/encodings.h"
 
 namespace lockservice::doors::http {
 namespace {

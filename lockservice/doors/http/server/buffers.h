@@ -10,7 +10,7 @@
 #include <map>
 #include <memory>
 
-#include "lockservice/doors/http/server/limits.h"
+#include "lockservice/doors/http/message.h"
 #include "lockservice/doors/http/server/schedule.h"
 #include "lockservice/doors/kit/budget.h"
 

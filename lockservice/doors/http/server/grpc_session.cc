@@ -8,9 +8,9 @@
 #include <string>
 #include <utility>
 
+#include "lockservice/doors/http/message.h"
 #include "lockservice/doors/http/server/http2_exchange.h"
 #include "lockservice/doors/http/server/http_server.h"
-#include "lockservice/doors/http/server/request_reader.h"
 #include "paxos/check.h"
 
 namespace lockservice::doors::http {

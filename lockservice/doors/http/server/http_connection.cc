@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "lockservice/doors/http/message.h"
 #include "lockservice/doors/http/server/http_server.h"
-#include "lockservice/doors/http/server/wire.h"
 
 namespace lockservice::doors::http {
 namespace {

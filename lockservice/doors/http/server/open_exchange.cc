@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "lockservice/doors/http/server/wire.h"
+#include "lockservice/doors/http/message.h"
 
 namespace lockservice::doors::http {
 

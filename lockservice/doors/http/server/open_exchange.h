@@ -1,7 +1,7 @@
 // An exchange of HTTP/1.1. It turns its handler's response into bytes.
 #pragma once
 
-#include "lockservice/doors/http/server/request_reader.h"
+#include "lockservice/doors/http/message.h"
 #include "lockservice/doors/http/server/served_exchange.h"
 
 namespace lockservice::doors::http {

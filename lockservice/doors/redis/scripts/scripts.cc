@@ -6,7 +6,7 @@
 #include <array>
 #include <utility>
 
-#include "lockservice/text/encodings.h"
+#include "lockservice/doors/encodings.h"
 
 namespace lockservice::doors::redis {
 namespace {

@@ -5,8 +5,8 @@
 #include <memory>
 #include <utility>
 
+#include "lockservice/doors/encodings.h"
 #include "lockservice/doors/redis/scripts/holding.h"
-#include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::redis::semaphores {
 namespace {

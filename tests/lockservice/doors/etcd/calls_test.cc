@@ -1,8 +1,8 @@
 // What a real etcd cannot show: time, breaks, other doors and users, and what reaches the log. The
 // scripts in this folder compare the shapes of the answers with etcd's.
+#include "lockservice/doors/encodings.h"
 #include "lockservice/doors/etcd/messages.h"
 #include "lockservice/doors/etcd/mounts.h"
-#include "lockservice/text/encodings.h"
 #include "tests/lockservice/doors/leasing/mount_fixture.h"
 
 namespace lockservice::doors::etcd::calls_test {

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "lockservice/doors/encodings.h"
 #include "lockservice/doors/http/json_object.h"
-#include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::http::message_test {
 

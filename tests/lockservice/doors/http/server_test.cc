@@ -1,7 +1,7 @@
 // The HTTP server under handlers of the test's own.
 #include <gtest/gtest.h>
 
-#include "lockservice/text/encodings.h"
+#include "lockservice/doors/encodings.h"
 #include "tests/lockservice/doors/http/http_rig.h"
 
 namespace lockservice::doors::http::server_test {

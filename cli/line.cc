@@ -1,4 +1,4 @@
-#include "lockservice/lockctl/line.h"
+#include "cli/line.h"
 
 #include <getopt.h>
 
@@ -7,12 +7,9 @@
 #include <sstream>
 #include <utility>
 
-#include "lockservice/access/environment.h"
-#include "lockservice/lockctl/format.h"
+#include "cli/text.h"
 
-namespace lockservice {
-
-using paxos::Status;
+namespace paxos::cli {
 
 namespace {
 
@@ -53,7 +50,7 @@ std::optional<bool> ParseFlagValue(const char* value) {
 // A word from a variable may have a line end. Names, notes and values take any bytes, and keep it.
 Status ReadWord(const Reader& reader, const std::string& word) {
   Status status = reader(word);
-  const std::string bare = detail::WithoutLineEnd(word);
+  const std::string bare = WithoutLineEnd(word);
   return status.ok() || bare == word ? status : reader(bare);
 }
 
@@ -160,9 +157,9 @@ Status Line::OnCommandName(const std::string& name) {
     return Status::Ok();
   }
   std::string known;
-  for (const Command& command : commands_) {
-    if (command.help().name == name) command_ = &command;
-    known += (known.empty() ? "" : ", ") + std::string(command.help().name);
+  for (const Syntax* command : commands_) {
+    if (command->help().name == name) command_ = command;
+    known += (known.empty() ? "" : ", ") + std::string(command->help().name);
   }
   if (command_ != nullptr) return Status::Ok();
   return BadWord("there is no command \"" + name + "\"; there are " + known);
@@ -192,10 +189,11 @@ Status Line::UnknownOption(const std::string& word) const {
     return BadWord("unknown option " + word + "; a command's own options come after its name");
   const std::string name = command_->help().name;
   const bool may_be_operand = operands_.size() < command_->operands().size();
-  const std::string hint =
-      may_be_operand ? "; if it is the " + command_->operands()[operands_.size()].name +
-                           ", say lockctl " + name + ShellLine(operands_) + " -- " + ShellWord(word)
-                     : "";
+  const std::string hint = may_be_operand
+                               ? "; if it is the " + command_->operands()[operands_.size()].name +
+                                     ", say " + ProgramName() + " " + name + ShellLine(operands_) +
+                                     " -- " + ShellWord(word)
+                               : "";
   return BadWord("unknown option " + word + hint);
 }
 
@@ -208,8 +206,9 @@ Status Line::ProgramWithoutDashes(Words program) const {
   std::string options;
   for (const auto& [name, value] : found_)
     options += " " + name.text + (name.option->takes_value ? " " + ShellWord(value) : "");
-  return BadWord("the command goes after -- : say lockctl " + std::string(command_->help().name) +
-                 options + ShellLine(operands_) + " --" + ShellLine(program));
+  return BadWord("the command goes after -- : say " + ProgramName() + " " +
+                 std::string(command_->help().name) + options + ShellLine(operands_) + " --" +
+                 ShellLine(program));
 }
 
 // ---- what they say --------------------------------------------------------------------------
@@ -254,12 +253,13 @@ Status Line::ReadOperands() const {
   const auto& all = command_->operands();
   const std::string usage = "; say " + command_->Usage();
   if (OperandsMissing() > 0) return BadWord(all[operands_.size()].name + " is missing" + usage);
-  if (operands_.size() > all.size())
+  if (operands_.size() > all.size() && !command_->repeats_last_operand())
     return BadWord("what is " + ShellWord(operands_[all.size()]) +
                    (all.empty() ? " ?" : " ? A name with spaces needs quotes") + usage);
   for (std::size_t i = 0; i < operands_.size(); ++i) {
-    if (Status status = ReadWord(all[i].reader, operands_[i]); !status.ok())
-      return BadWord(all[i].name + ": " + status.message());
+    const Operand& operand = all[std::min(i, all.size() - 1)];
+    if (Status status = ReadWord(operand.reader, operands_[i]); !status.ok())
+      return BadWord(operand.name + ": " + status.message());
   }
   return command_->program() == nullptr ? Status::Ok() : ReadProgram(usage);
 }
@@ -274,4 +274,4 @@ Status Line::ReadProgram(const std::string& usage) const {
                                                           : Status::Ok();
 }
 
-}  // namespace lockservice
+}  // namespace paxos::cli

@@ -1,4 +1,4 @@
-#include "lockservice/line_writer.h"
+#include "net/service/program/line_writer.h"
 
 #include <poll.h>
 #include <unistd.h>
@@ -16,7 +16,7 @@
 
 #include "paxos/threads.h"
 
-namespace lockservice {
+namespace paxos::cli {
 namespace {
 
 void AwaitRoom(int fd) {
@@ -164,4 +164,4 @@ bool LineWriter::Flush(std::chrono::milliseconds at_most) {
   return is_done && shared_->dropped == 0;
 }
 
-}  // namespace lockservice
+}  // namespace paxos::cli

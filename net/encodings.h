@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace lockservice {
+namespace paxos::net::detail {
 
 struct Character {
   std::string_view bytes{};
@@ -28,4 +28,4 @@ std::string EncodeBase64(std::string_view bytes);
 // Takes both alphabets, with padding or without. None: it is no Base64.
 std::optional<std::string> DecodeBase64(std::string_view text);
 
-}  // namespace lockservice
+}  // namespace paxos::net::detail

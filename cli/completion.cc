@@ -1,9 +1,9 @@
 // A script with which bash completes a program's commands and options.
 #include <boost/algorithm/string/replace.hpp>
 
-#include "lockservice/text/description.h"
+#include "cli/description.h"
 
-namespace lockservice {
+namespace paxos::cli {
 namespace {
 
 // bash splits words at = and : as well, so those are joined again first. Where nothing is offered,
@@ -88,4 +88,4 @@ std::string CompletionOf(const ProgramDescription& program) {
   return boost::replace_all_copy(script, "PROGRAM", self.name);
 }
 
-}  // namespace lockservice
+}  // namespace paxos::cli

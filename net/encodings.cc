@@ -1,11 +1,11 @@
-#include "lockservice/text/encodings.h"
+#include "net/encodings.h"
 
 #include <boost/locale/utf.hpp>
 #include <charconv>
 
 #include "paxos/codec/text_writer.h"
 
-namespace lockservice {
+namespace paxos::net::detail {
 namespace {
 
 constexpr std::string_view kBase64Digits =
@@ -79,4 +79,4 @@ std::optional<std::string> DecodeBase64(std::string_view text) {
   return bytes;
 }
 
-}  // namespace lockservice
+}  // namespace paxos::net::detail

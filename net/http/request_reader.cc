@@ -1,4 +1,4 @@
-#include "lockservice/doors/http/server/request_reader.h"
+#include "net/http/request_reader.h"
 
 #include <algorithm>
 #include <boost/beast/http/basic_parser.hpp>
@@ -6,7 +6,7 @@
 #include <boost/version.hpp>
 #include <utility>
 
-namespace lockservice::doors::http {
+namespace paxos::net::detail::http {
 namespace {
 
 namespace beast = boost::beast;
@@ -37,7 +37,7 @@ std::optional<HttpResponse> ReadTarget(std::string_view target, HttpRequest& req
   std::optional<std::string> path = PercentDecode(target.substr(0, mark));
   if (!path || !target.starts_with('/'))
     return Malformed("a path begins with '/', and a '%' in it needs two hexadecimal digits");
-  paxos::Result<Fields> query = ParseForm(target.substr(std::min(mark + 1, target.size())));
+  Result<Fields> query = ParseForm(target.substr(std::min(mark + 1, target.size())));
   if (!query.has_value()) return Malformed("in the query, " + query.error().message());
   request.path = *std::move(path);
   request.query = *std::move(query);
@@ -182,4 +182,4 @@ Framing RequestReader::framing() const { return parser_->framing; }
 std::size_t RequestReader::bytes() const { return parser_->bytes(); }
 HttpRequest RequestReader::TakeRequest() { return std::move(parser_->request); }
 
-}  // namespace lockservice::doors::http
+}  // namespace paxos::net::detail::http

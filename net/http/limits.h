@@ -7,7 +7,7 @@
 
 #include "paxos/time.h"
 
-namespace lockservice::doors::http {
+namespace paxos::net::detail::http {
 
 struct HttpLimits {
   std::size_t head_bytes_max = 16 * 1024;  // the request line and the headers
@@ -22,11 +22,11 @@ struct HttpLimits {
   std::size_t own_bytes = 8 * 1024;
   std::size_t shared_bytes_max = 64 * 1024 * 1024;
 
-  paxos::Duration request_time_max = std::chrono::seconds{10};  // from its first byte to its last
+  Duration request_time_max = std::chrono::seconds{10};  // from its first byte to its last
   // While memory is short, a call of gRPC is reset if its client reads less than 64 KiB in so long.
-  paxos::Duration unread_time_max = std::chrono::seconds{10};
+  Duration unread_time_max = std::chrono::seconds{10};
   // Load balancers commonly close after 60 s. If we closed first, one of their requests might fail.
-  paxos::Duration idle_time_max = std::chrono::seconds{120};
+  Duration idle_time_max = std::chrono::seconds{120};
 };
 
-}  // namespace lockservice::doors::http
+}  // namespace paxos::net::detail::http

@@ -6,10 +6,10 @@
 #include <optional>
 #include <string_view>
 
-#include "lockservice/doors/http/message.h"
-#include "lockservice/doors/http/server/limits.h"
+#include "net/http/limits.h"
+#include "net/http/message.h"
 
-namespace lockservice::doors::http {
+namespace paxos::net::detail::http {
 
 // What a request says about the way its response travels.
 struct Framing {
@@ -46,4 +46,4 @@ class RequestReader {
 std::optional<HttpResponse> ReadTarget(std::string_view target, HttpRequest& request);
 HttpResponse BodyIsTooLarge(const HttpLimits& limits);
 
-}  // namespace lockservice::doors::http
+}  // namespace paxos::net::detail::http

@@ -1,11 +1,11 @@
 // A program's commands and options as plain values, and the manual page and the completion for bash
-// that are made of them. lockd and lockctl fill in the values from their parsers.
+// that are made of them. Our programs fill in the values from their parsers.
 #pragma once
 
 #include <string>
 #include <vector>
 
-namespace lockservice {
+namespace paxos::cli {
 
 // An option or an operand.
 struct OptionDescription {
@@ -40,4 +40,4 @@ struct ProgramDescription {
 std::string ManualOf(const ProgramDescription& program);
 std::string CompletionOf(const ProgramDescription& program);
 
-}  // namespace lockservice
+}  // namespace paxos::cli

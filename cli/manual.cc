@@ -1,10 +1,10 @@
 // The help of all commands as one manual page.
 #include <cctype>
 
-#include "lockservice/roff.h"
-#include "lockservice/text/description.h"
+#include "cli/description.h"
+#include "net/service/program/roff.h"
 
-namespace lockservice {
+namespace paxos::cli {
 namespace {
 
 // A text with an indented table keeps its lines.
@@ -54,4 +54,4 @@ std::string ManualOf(const ProgramDescription& program) {
   return page + ".SH SEE ALSO\n" + program.see_also;
 }
 
-}  // namespace lockservice
+}  // namespace paxos::cli

@@ -5,10 +5,10 @@
 #include <string>
 #include <string_view>
 
-#include "lockservice/doors/http/message.h"
-#include "lockservice/doors/http/server/request_reader.h"
+#include "net/http/message.h"
+#include "net/http/request_reader.h"
 
-namespace lockservice::doors::http {
+namespace paxos::net::detail::http {
 
 inline constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 inline constexpr std::string_view kLastChunk = "0\r\n\r\n";
@@ -24,4 +24,4 @@ std::string ChunkOf(std::string_view bytes);
 // For a connection that is refused before its request is read. It is made once, and has no Date.
 std::string CannedResponse(const HttpResponse& response);
 
-}  // namespace lockservice::doors::http
+}  // namespace paxos::net::detail::http

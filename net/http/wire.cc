@@ -1,11 +1,11 @@
-#include "lockservice/doors/http/server/wire.h"
+#include "net/http/wire.h"
 
 #include <array>
 #include <charconv>
 #include <ctime>
 #include <utility>
 
-namespace lockservice::doors::http {
+namespace paxos::net::detail::http {
 namespace {
 
 // A page may load only what this port serves, may run no inline script, and is never framed.
@@ -122,4 +122,4 @@ std::string CannedResponse(const HttpResponse& response) {
   return CommonHead(response, {}) + LengthAndBody(response, {});
 }
 
-}  // namespace lockservice::doors::http
+}  // namespace paxos::net::detail::http

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockservice {
+namespace paxos::cli {
 
 // For people: control characters, bytes that are not UTF-8 and what no terminal shows as \xNN, a
 // backslash as \\. Two texts that differ look different.
@@ -23,4 +23,4 @@ std::string Joined(const std::vector<std::string>& words, std::string_view betwe
 // Each byte that is no part of UTF-8 as U+FFFD and its two hexadecimal digits.
 std::string AsUtf8(std::string_view text);
 
-}  // namespace lockservice
+}  // namespace paxos::cli

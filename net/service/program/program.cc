@@ -1,4 +1,4 @@
-#include "lockservice/program.h"
+#include "net/service/program/program.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -12,10 +12,10 @@
 #include <stdexcept>
 #include <string>
 
-#include "lockservice/exit_code.h"
+#include "net/service/program/exit_code.h"
 #include "paxos/check.h"
 
-namespace lockservice {
+namespace paxos::cli {
 namespace {
 
 const char* program_name = "";
@@ -56,13 +56,15 @@ void BeginProgram(const char* name, void (*at_bug)()) {
   last_deed = at_bug;
   name_exception = std::set_terminate(OnTerminate);
   std::atexit([] { ErrorLines().Flush(kLastWordsMax); });
-  paxos::SetCheckFailureHandler([](const paxos::CheckFailure& failure) {
+  SetCheckFailureHandler([](const CheckFailure& failure) {
     ErrorLines().Write(std::string(program_name) + ": " + failure.ToString());
     ErrorLines().Flush(kLastWordsMax);
     if (last_deed != nullptr) last_deed();
     _exit(static_cast<int>(ExitCode::kBug));
   });
 }
+
+std::string ProgramName() { return program_name; }
 
 int ExitCodeOfMain(const std::function<int()>& main) {
   try {
@@ -81,4 +83,4 @@ std::size_t RaiseFileLimit() {
   return limit.rlim_cur;
 }
 
-}  // namespace lockservice
+}  // namespace paxos::cli

@@ -1,12 +1,16 @@
-#include "lockservice/lockctl/text.h"
+#include "cli/text.h"
 
 #include <cstdint>
 #include <cstdio>
 
-#include "lockservice/text/encodings.h"
+#include "net/encodings.h"
 
-namespace lockservice {
+namespace paxos::cli {
 namespace {
+
+using net::detail::Character;
+using net::detail::EncodeHex;
+using net::detail::TakeCharacter;
 
 // It moves the cursor, turns the direction of writing, or cannot be seen. (Joiners can: they change
 // their neighbours, in Persian and in emoji.)
@@ -76,4 +80,4 @@ std::string AsUtf8(std::string_view text) {
   return out;
 }
 
-}  // namespace lockservice
+}  // namespace paxos::cli

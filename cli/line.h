@@ -10,26 +10,25 @@
 #include <string>
 #include <vector>
 
-#include "lockservice/lockctl/command.h"
+#include "cli/command.h"
 #include "paxos/result.h"
 
-namespace lockservice {
+namespace paxos::cli {
 
 class Line {
  public:
-  Line(const Options& common, const std::list<Command>& commands)
-      : common_(common), commands_(commands) {}
+  Line(const Options& common, const Syntaxes& commands) : common_(common), commands_(commands) {}
 
   // Tells options, operands and the program apart. kInvalidArgument: what is wrong, and the right
   // form.
-  paxos::Status Split(int argc, char** argv);
+  Status Split(int argc, char** argv);
   // Has the readers read them: all options, whatever is wrong with one; then the operands. The
   // same.
-  [[nodiscard]] paxos::Status ReadOptions() const;
-  [[nodiscard]] paxos::Status ReadOperands() const;
+  [[nodiscard]] Status ReadOptions() const;
+  [[nodiscard]] Status ReadOperands() const;
 
   // Null: none is named (yet).
-  [[nodiscard]] const Command* command() const { return command_; }
+  [[nodiscard]] const Syntax* command() const { return command_; }
   [[nodiscard]] bool Has(std::string_view option) const;
 
  private:
@@ -46,24 +45,24 @@ class Line {
   void ListNames();
   int NextCode(int argc, char** argv) const;  // getopt_long's
   [[nodiscard]] const Name* FindName(int code) const;
-  paxos::Status OnOption(int code, const char* word);
-  paxos::Status OnOperand(const std::string& word, const Words& rest);
-  paxos::Status OnCommandName(const std::string& name);
+  Status OnOption(int code, const char* word);
+  Status OnOperand(const std::string& word, const Words& rest);
+  Status OnCommandName(const std::string& name);
   void OnWordsAfterDashes(Words words);
 
   [[nodiscard]] std::size_t OperandsMissing() const;
-  [[nodiscard]] paxos::Status UnknownOption(const std::string& word) const;
-  [[nodiscard]] paxos::Status ProgramWithoutDashes(Words program) const;
-  [[nodiscard]] paxos::Status ReadProgram(const std::string& usage) const;
-  static paxos::Status ReadFromEnvironment(const Option& option);
+  [[nodiscard]] Status UnknownOption(const std::string& word) const;
+  [[nodiscard]] Status ProgramWithoutDashes(Words program) const;
+  [[nodiscard]] Status ReadProgram(const std::string& usage) const;
+  static Status ReadFromEnvironment(const Option& option);
 
   const Options& common_;
-  const std::list<Command>& commands_;
-  const Command* command_ = nullptr;
+  const Syntaxes& commands_;
+  const Syntax* command_ = nullptr;
   std::vector<Name> names_;  // of the options that are valid here; getopt knows them by place
   std::vector<Found> found_;
   Words operands_;
   Words program_;
 };
 
-}  // namespace lockservice
+}  // namespace paxos::cli

@@ -1,10 +1,10 @@
-#include "lockservice/lockctl/command.h"
+#include "cli/command.h"
 
 #include <algorithm>
 
-#include "lockservice/lockctl/text.h"
+#include "cli/text.h"
 
-namespace lockservice {
+namespace paxos::cli {
 namespace {
 
 std::vector<std::string> SplitAtCommas(std::string_view names) {
@@ -19,24 +19,19 @@ std::vector<std::string> SplitAtCommas(std::string_view names) {
 
 }  // namespace
 
-paxos::Status BadWord(std::string why) {
-  return {paxos::ErrorCode::kInvalidArgument, std::move(why)};
-}
-
 Reader CountInto(std::uint32_t& count, std::uint32_t max) {
   return [&count, max](const std::string& word) {
     const auto number = ParseNumber(word, max);
     if (!number.has_value()) return number.error();
     count = static_cast<std::uint32_t>(*number);
-    return count == 0 ? BadWord("must be at least 1") : paxos::Status::Ok();
+    return count == 0 ? BadWord("must be at least 1") : Status::Ok();
   };
 }
 
 Reader ChoiceInto(std::string& choice, std::vector<std::string> choices) {
   return [&choice, choices = std::move(choices)](const std::string& word) {
     choice = word;
-    if (std::find(choices.begin(), choices.end(), word) != choices.end())
-      return paxos::Status::Ok();
+    if (std::find(choices.begin(), choices.end(), word) != choices.end()) return Status::Ok();
     return BadWord('"' + word + "\" is none of " + Joined(choices, ", "));
   };
 }
@@ -53,7 +48,7 @@ void Options::AddFlag(std::string_view names, std::string help, std::function<vo
                       .help = std::move(help),
                       .reader = [set = std::move(set)](const std::string&) {
                         set();
-                        return paxos::Status::Ok();
+                        return Status::Ok();
                       }});
 }
 
@@ -73,9 +68,9 @@ void Options::Refuse(std::string_view names, std::string why) {
        .reader = [why = std::move(why)](const std::string&) { return BadWord(why); }});
 }
 
-std::string Command::Usage() const {
+std::string Syntax::Usage() const {
   const std::string words = help_.usage;
-  return "lockctl " + std::string(help_.name) + (words.empty() ? "" : " ") + words;
+  return ProgramName() + " " + std::string(help_.name) + (words.empty() ? "" : " ") + words;
 }
 
-}  // namespace lockservice
+}  // namespace paxos::cli
