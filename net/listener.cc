@@ -122,7 +122,9 @@ void Listener::Port::OnGreeted(Greeter& greeter, const Hello& theirs) {
 void Listener::Port::OnGreetingFailed(Greeter& greeter, GreetingFailure how, const Status& why) {
   const auto finished = Forget(greeter);
   // A host asks a lone server for a trunk, and then dials it directly.
-  if (finished->theirs().value_or(Hello{}).cluster == detail::kTrunkCluster) return;
+  // An administrator asks it likewise whether it is a host.
+  const ClusterId wanted = finished->theirs().value_or(Hello{}).cluster;
+  if (wanted == detail::kTrunkCluster || wanted == detail::kHostCluster) return;
   if (how == GreetingFailure::kWeRefused) events_.OnHelloRefused(*finished->theirs(), why);
   events_.OnGreetingFailed(finished->connection().remote(), why);
 }

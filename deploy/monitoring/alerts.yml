@@ -1,14 +1,19 @@
-# Alert rules for Prometheus. They take each job whose name begins with "quorate" for one cluster.
+# Alert rules for Prometheus. They take each job whose name begins with "quorate" for one cluster,
+# or for the hosts of some groups. The metrics that begin with "quorate_groups" are those of a host's summary.
+# For an embedded service, use quoratectl where a description says lockctl.
 groups:
   - name: quorate
     rules:
       - alert: QuorateHasNoLeader
-        # The second half also fires when no server answers at all.
-        expr: max by (job) (quorate_is_leader) == 0 or max by (job) (up{job=~"quorate.*"}) == 0
+        # The second part also fires when no server answers at all. The third also fires for a host that is
+        # cut off, since a summary cannot tell whether its groups are led elsewhere.
+        expr: >-
+          max by (job, group) (quorate_is_leader) == 0 or max by (job) (up{job=~"quorate.*"}) == 0
+          or max by (job) (quorate_groups_without_leader) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "No server of {{ $labels.job }} leads, so no lock is granted, renewed or released."
+          summary: "A cluster or group of {{ $labels.job }} has no leader, so it takes no calls and grants no locks."
           description: Bring a majority of the servers back. `lockctl status` shows which ones answer.
 
       - alert: QuorateServerIsDown
@@ -20,15 +25,20 @@ groups:
           description: The cluster bears one failure less. Read the server's log, and start it again.
 
       - alert: QuorateServerIsNotReady
-        expr: quorate_ready == 0 and on (job) max by (job) (quorate_ready) == 1
+        expr: >-
+          quorate_ready == 0 and on (job, group) max by (job, group) (quorate_ready) == 1
+          or quorate_ready == 0 and on (job, instance) quorate_groups
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} runs, but cannot serve locks while others can."
+          summary: "{{ $labels.instance }} runs, but cannot serve while others can."
           description: Its /readyz gives the reason. Most often it cannot reach the other servers.
 
       - alert: QuorateServerNeedsRepair
-        expr: quorate_verdict{state!~"serving|waiting|catching_up"} == 1
+        # A host restarts its groups, so one that keeps failing may serve in between.
+        expr: >-
+          quorate_verdict{state!~"serving|waiting|catching_up"} == 1
+          or label_replace(increase(quorate_groups_failures_total[2m]) > 0, "state", "failed", "", "")
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -45,7 +55,9 @@ groups:
 
       - alert: QuorateHasNoRedundancy
         # Only the leader has the first metric, so the labels of its instance must go.
-        expr: min by (job) (quorate_spare_voters) <= 0 and max by (job) (quorate_voters) > 1
+        expr: >-
+          min by (job, group) (quorate_spare_voters) <= 0 and max by (job, group) (quorate_voters) > 1
+          or sum by (job) (quorate_groups_without_redundancy) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -54,7 +66,9 @@ groups:
 
       - alert: QuorateMemberChangeIsStuck
         # A server that is cut off may never hear of the end of a change, so the leader's view counts.
-        expr: max by (job) (quorate_members_changing and quorate_is_leader == 1) == 1
+        expr: >-
+          max by (job, group) (quorate_members_changing and quorate_is_leader == 1) == 1
+          or sum by (job) (quorate_groups_changing) > 0 unless sum by (job) (changes(quorate_groups_versions[5m])) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -62,7 +76,12 @@ groups:
           description: "`lockctl member ls` shows which. Start a server that is to join, or use `lockctl member remove`."
 
       - alert: QuorateElectsOften
-        expr: max by (job) (increase(quorate_leader_changes_total[15m])) > 4
+        # For a host's summary, that is on average over its groups, of which it may just have been drained.
+        expr: >-
+          max by (job, group) (
+            increase(quorate_leader_changes_total[15m])
+              / on (job, instance) clamp_min(sum by (job, instance) (max_over_time(quorate_groups[15m])), 1)
+            or on (job, instance) increase(quorate_leader_changes_total[15m])) > 4
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -79,7 +98,9 @@ groups:
 
       - alert: QuorateFollowerIsBehind
         # Servers are scraped at different moments, so equal ones can differ by a whole interval of commands.
-        expr: quorate_applied_index < on (job) group_left max by (job) (quorate_applied_index offset 1m)
+        expr: >-
+          quorate_applied_index < on (job, group) group_left max by (job, group) (quorate_applied_index offset 1m)
+          or quorate_groups_behind > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -104,8 +125,8 @@ groups:
 
       - alert: QuorateRequestsFail
         expr: |
-          sum by (job, instance) (rate(quorate_failures_total[5m]))
-            / sum by (job, instance) (rate(quorate_calls_total[5m]) + rate(quorate_reads_total[5m])) > 0.05
+          sum by (job, group, instance) (rate(quorate_failures_total[5m]))
+            / sum by (job, group, instance) (rate(quorate_calls_total[5m]) + rate(quorate_reads_total[5m])) > 0.05
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -128,14 +149,14 @@ groups:
           description: Its log says what was lost, and whether that has been replaced. Check the disk.
 
       - alert: QuorateLogHasForked
-        expr: max by (job, instance) (quorate_member_forked) > 0
+        expr: max by (job, group, instance) (quorate_member_forked) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has another log than some member."
           description: Acknowledged commands may be lost. Restore one side with a higher epoch, or fencing tokens can go back.
 
       - alert: QuorateStateDiffers
-        expr: max by (job, member) (quorate_member_state_differs) > 0
+        expr: max by (job, group, member) (quorate_member_state_differs) > 0
         for: 1m
         labels: {severity: critical}
         annotations:

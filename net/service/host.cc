@@ -7,25 +7,31 @@
 #include <utility>
 
 #include "net/loop.h"
-#include "net/service/host/budgets.h"
+#include "net/service/admin/monitor_port.h"
 #include "net/service/host/directory.h"
 #include "net/service/host/group_metrics.h"
 #include "net/service/host/groups.h"
 #include "net/service/host/host_journal.h"
 #include "net/service/host/host_network.h"
+#include "net/service/host/host_port.h"
 #include "net/service/host/spread.h"
 #include "net/service/names.h"
-#include "net/service/server/server.h"
+#include "net/service/server/protection.h"
+#include "paxos/health.h"
 #include "storage/files/table_files.h"
 
 namespace paxos::service {
 namespace {
+
+using paxos::detail::VerdictOfEnd;
 
 constexpr Duration kBetweenSpreads = std::chrono::seconds{1};
 
 Status CheckHostOptions(const HostOptions& options) {
   if (options.directory.empty())
     return {ErrorCode::kInvalidArgument, "HostOptions::directory must name a directory"};
+  if (options.options_of && !options.make_machine)
+    return {ErrorCode::kInvalidArgument, "HostOptions::options_of needs make_machine"};
   const auto [fewest, most] = std::minmax({options.loop_threads, options.machine_threads,
                                            options.disk_threads, options.background_threads});
   if (fewest == 0 || most > 1024)
@@ -35,26 +41,6 @@ Status CheckHostOptions(const HostOptions& options) {
             "groups_max must be above 0, and like clients_max at most a million"};
   }
   return Status::Ok();
-}
-
-Status CheckLeftToHost(const ServiceOptions& options) {
-  if (options.forks_for_snapshots) {
-    return {ErrorCode::kInvalidArgument,
-            "a group cannot have forks_for_snapshots, since each fork would pause and copy all "
-            "groups. Make the groups smaller, or keep their state on disk"};
-  }
-  const std::string given =
-      options.directory + options.tls + options.peer_listen + options.client_listen;
-  if (given.empty() && options.io == nullptr && !options.stops_at_signals) return Status::Ok();
-  return {ErrorCode::kInvalidArgument,
-          "leave directory, tls, peer_listen, client_listen, stops_at_signals and io out of its "
-          "ServiceOptions, since the host has them for all groups"};
-}
-
-Status CheckMayWait() {
-  if (!IsLoopThread()) return Status::Ok();
-  return {ErrorCode::kInvalidArgument,
-          "this call of the host waits, and was made in a callback or in a state machine"};
 }
 
 HostOptions WithHostLog(HostOptions options) {
@@ -70,8 +56,6 @@ Status AboutGroup(const std::string& group, const Status& status) {
 
 class Host::Running {
  public:
-  enum class Use : std::uint8_t { kFiles, kServer };
-
   Running(const HostOptions& options, MemberInfo self)
       : options_(options),
         self_(std::move(self)),
@@ -80,7 +64,9 @@ class Host::Running {
         loop_(&threads_->loops.io()) {}
   ~Running() {
     groups_->Stop();
+    if (supervisor_) supervisor_->Close();
     groups_->Wait();
+    if (supervisor_) supervisor_->DropGroups();
     loop_.Join();
     if (const Status left = journal_.Outcome(); !left.ok())
       detail::WithoutExceptions(options_.log)(Severity::kWarning, left.message());
@@ -89,7 +75,11 @@ class Host::Running {
   Running& operator=(const Running&) = delete;
 
   Status Open() {
-    Status status = CheckAddresses(OptionsOf("", {}), self_);
+    Status status = CheckAddresses({.tls = options_.tls,
+                                    .trusts_network = options_.trusts_network,
+                                    .peer_listen = options_.peer_listen,
+                                    .client_listen = options_.client_listen},
+                                   self_);
     if (status.ok()) status = directory_.Open();
     if (status.ok())
       status = journal_.Open([this](const Status& why) {
@@ -97,6 +87,9 @@ class Host::Running {
         groups_->Stop();
       });
     if (status.ok()) status = network_->Open();
+    if (status.ok()) status = NoteGroups();
+    if (status.ok()) status = port_.emplace(loop_, launcher_.host(), supervisor_.get()).Open();
+    if (status.ok() && !options_.http.empty()) status = OpenMonitor();
     if (!status.ok()) return status;
     if (options_.stops_at_signals)
       loop_.runtime().OnSignals({SIGINT, SIGTERM}, [this](int /*signal*/) { groups_->Stop(); });
@@ -104,72 +97,80 @@ class Host::Running {
     loop_.Start([this](const std::exception_ptr& thrown) {
       if (thrown) std::rethrow_exception(thrown);
       next_spread_.reset();
+      port_.reset();
       network_.reset();
     });
+    if (supervisor_) supervisor_->StartAll();
     return Status::Ok();
   }
 
-  // The group is taken for as long as the result, or a service that was made of it, exists.
-  Result<ServiceOptions> Take(const std::string& group, const ServiceOptions& given, Use use) {
-    for (const Status& checked :
-         {CheckMayWait(), detail::CheckGroupName(group), CheckLeftToHost(given)})
-      if (!checked.ok()) return checked.WithoutEffect();
-    detail::HostGroups::CheckRoom check_room;
-    if (use == Use::kServer)
-      check_room = std::bind_front(&detail::HostNetwork::MakeRoomFor, &*network_);
-    ServiceOptions options = OptionsOf(group, given);
-    auto hosted =
-        groups_->Take(group,
-                      std::make_unique<detail::HostedGroup>(
-                          group, threads_, network_->PortsFor(options.tls), journal_.for_groups()),
-                      check_room);
-    if (!hosted) return hosted.error().WithoutEffect();
-    options.hosted = *std::move(hosted);
-    if (use == Use::kFiles) return options;
-    if (Status replayed = journal_.Replay(group); !replayed.ok()) return replayed.WithoutEffect();
-    const Result<Setup> setup = ReadSetup(options.directory);
-    if (!setup || setup->cluster == ClusterIdOf(group)) return options;
-    return Status(ErrorCode::kForeign, options.directory + " belongs to a cluster of another name")
-        .WithoutEffect();
-  }
-
-  // Service::Init reports all other mistakes in `servers`.
-  [[nodiscard]] Status CheckOwnEntry(const std::vector<std::string>& servers) const {
-    for (const std::string& text : servers) {
-      const Result<MemberInfo> server = ParseServer(text);
-      if (server && server->name == self_.name && *server != self_)
-        return {ErrorCode::kInvalidArgument,
-                "it lists " + text + ", but this host is " + options_.self};
+  // For the program's Start and Join.
+  template <class Start>
+  Result<std::unique_ptr<Service>> Launch(const std::string& group, const ServiceOptions& options,
+                                          Start start) {
+    if (supervisor_) {
+      return AboutGroup(group, {ErrorCode::kInvalidArgument,
+                                "a host with make_machine starts its groups itself: see "
+                                "Host::ServiceOf and AdminClient::Move"})
+          .WithoutEffect();
     }
-    return Status::Ok();
+    const Result<ServiceOptions> taken =
+        launcher_.Take(group, options, detail::Launcher::Use::kServer);
+    if (!taken) return AboutGroup(group, taken.error());
+    groups_->Expect(group);
+    Result<std::unique_ptr<Service>> service = start(*taken);
+    launcher_.Note(group, VerdictOfEnd(service ? Status::Ok() : service.error()));
+    if (!service) return AboutGroup(group, service.error());
+    return service;
   }
 
-  [[nodiscard]] const HostOptions& options() const { return options_; }
-  [[nodiscard]] const std::string& name() const { return self_.name; }
+  [[nodiscard]] std::map<std::string, detail::ServerMetrics> Measure() const {
+    return groups_->Measure(supervisor_ ? Shown::kAll : Shown::kServices).groups;
+  }
+
+  [[nodiscard]] const detail::Launcher& launcher() const { return launcher_; }
+  // Null without a factory.
+  [[nodiscard]] detail::Supervisor* supervisor() { return supervisor_.get(); }
   [[nodiscard]] detail::HostDirectory& directory() { return directory_; }
   [[nodiscard]] detail::HostJournal& journal() { return journal_; }
   [[nodiscard]] detail::HostGroups& groups() { return *groups_; }
 
  private:
-  [[nodiscard]] ServiceOptions OptionsOf(const std::string& group, ServiceOptions options) const {
-    options.directory = directory_.PathOf(group);
-    options.tls = network_->TlsFolderOf(group);
-    options.trusts_network = options_.trusts_network;
-    options.peer_listen = options_.peer_listen;
-    options.client_listen = options_.client_listen;
-    options.io = &threads_->loops.io();
-    options.log = [log = options_.log, group](Severity severity, const std::string& line) {
-      log(severity, group + ": " + line);
+  using Shown = detail::HostGroups::Shown;
+
+  Status NoteGroups() {
+    const Result<std::vector<std::string>> names = directory_.List();
+    if (!names) return names.error();
+    for (const std::string& name : *names)
+      launcher_.Note(name, supervisor_ ? paxos::detail::VerdictOfReplay() : VerdictOfEnd({}));
+    return Status::Ok();
+  }
+
+  Status OpenMonitor() {
+    const Status unknown(ErrorCode::kNotFound, "this host has no such group");
+    const auto text = [this, unknown](const std::string& group) -> Result<std::string> {
+      if (group.empty()) return SummaryOfGroups(groups_->Measure(Shown::kAll), options_.directory);
+      const auto found = groups_->Measure(Shown::kAll, group).groups;
+      if (found.empty() && !group.ends_with('*')) return unknown;
+      return MetricsOfGroups(found);
     };
-    detail::FitToBudgets(options_, options);
-    options.storage.table_files = tables_.get();
-    options.tuning.replica.aligns_heartbeats = true;
-    return options;
+    const auto obstacle = [this, unknown](const std::string& group) -> Result<std::string> {
+      if (groups_->is_stopping()) return std::string("the host is stopping");
+      if (group.empty() || group.ends_with('*'))
+        return ObstacleOfGroups(groups_->Measure(Shown::kAll, group.empty() ? "*" : group).groups);
+      const std::optional<ReplicaInfo> replica = groups_->Describe(group);
+      return replica ? Result<std::string>(detail::ObstacleOf(replica->verdict)) : unknown;
+    };
+    auto port = detail::MonitorPort::Open(options_.http, {.metrics = text, .obstacle = obstacle});
+    if (!port) return port.error();
+    monitor_ = *std::move(port);
+    return Status::Ok();
   }
 
   void SpreadLeaders() {
     next_spread_->SetAfter(kBetweenSpreads, [this] { SpreadLeaders(); });
-    for (const auto& [group, to] : spread_.Plan(net::Now(), groups_->Members()))
+    for (const auto& [group, to] :
+         spread_.Plan(net::Now(), groups_->Members(), groups_->ChosenLeads()))
       groups_->HandOver(group, to);
   }
 
@@ -181,10 +182,16 @@ class Host::Running {
   const std::shared_ptr<detail::HostThreads> threads_;
   const std::shared_ptr<detail::HostGroups> groups_ = std::make_shared<detail::HostGroups>();
   detail::HostJournal journal_{options_, directory_};
-  net::detail::Loop loop_;  // for all below
+  net::detail::Loop loop_;  // for the network, the port and the spreading
   std::optional<detail::HostNetwork> network_{std::in_place, loop_.runtime(), options_, self_};
+  const detail::Launcher launcher_{
+      {options_, self_, directory_, journal_, *network_, *groups_, *tables_, threads_}};
+  const std::unique_ptr<detail::Supervisor> supervisor_ =
+      options_.make_machine ? std::make_unique<detail::Supervisor>(launcher_) : nullptr;
+  std::optional<detail::HostPort> port_;
   std::optional<net::Timer> next_spread_{std::in_place, loop_.runtime()};
   detail::LeaderSpread spread_;
+  std::unique_ptr<detail::MonitorPort> monitor_;
 };
 
 Result<std::unique_ptr<Host>> Host::Open(const HostOptions& options) {
@@ -222,40 +229,41 @@ Host::~Host() = default;
 
 Status Host::Init(const std::string& group, const std::vector<std::string>& servers,
                   const ServiceOptions& options) {
-  const Result<ServiceOptions> taken = running_->Take(group, options, Running::Use::kFiles);
-  Status status = taken ? running_->CheckOwnEntry(servers) : taken.error();
-  if (status.ok()) status = running_->directory().CheckNeverDeleted(group);  // [N1]
-  if (status.ok()) status = Service::Init(*taken, {group, running_->name(), servers});
-  return AboutGroup(group, status);
+  if (detail::Supervisor* supervisor = running_->supervisor())
+    return AboutGroup(group, supervisor->Run(group, [&](auto& one) { return one.Init(servers); }));
+  const detail::Launcher& launcher = running_->launcher();
+  const Result<ServiceOptions> taken = launcher.Take(group, options, detail::Launcher::Use::kFiles);
+  const Status made = taken ? launcher.Init(*taken, servers) : taken.error();
+  if (made.ok()) launcher.Note(group, VerdictOfEnd({}));
+  return AboutGroup(group, made);
 }
 
 Result<std::unique_ptr<Service>> Host::Start(const std::string& group,
                                              std::unique_ptr<ServiceMachine> machine,
                                              const ServiceOptions& options) {
-  const Result<ServiceOptions> taken = running_->Take(group, options, Running::Use::kServer);
-  if (!taken) return AboutGroup(group, taken.error());
-  auto service = Service::Start(*taken, std::move(machine));
-  if (!service) return AboutGroup(group, service.error());
-  return service;
+  return running_->Launch(group, options, [&](const ServiceOptions& taken) {
+    return Service::Start(taken, std::move(machine));
+  });
 }
 
 Result<std::unique_ptr<Service>> Host::Join(const std::string& group, Joining joining,
                                             std::unique_ptr<ServiceMachine> machine,
                                             const ServiceOptions& options) {
-  const Result<ServiceOptions> taken = running_->Take(group, options, Running::Use::kServer);
-  if (!taken) return AboutGroup(group, taken.error());
-  joining.self = running_->options().self;
-  joining.cluster = group;
-  auto service = Service::Join(*taken, joining, std::move(machine));
-  if (!service) return AboutGroup(group, service.error());
-  return service;
+  return running_->Launch(group, options, [&](const ServiceOptions& taken) {
+    return Service::Join(taken, running_->launcher().Complete(taken, std::move(joining)),
+                         std::move(machine));
+  });
+}
+
+std::shared_ptr<Service> Host::ServiceOf(const std::string& group) const {
+  const detail::Supervisor* const supervisor = running_->supervisor();
+  return supervisor != nullptr ? supervisor->ServiceOf(group) : nullptr;
 }
 
 Status Host::Delete(const std::string& group) {
-  const Result<ServiceOptions> taken = running_->Take(group, {}, Running::Use::kFiles);
-  const Status deleted = taken ? running_->directory().Delete(group) : taken.error();
-  if (deleted.ok()) running_->journal().Forget(group);
-  return AboutGroup(group, deleted);
+  if (detail::Supervisor* supervisor = running_->supervisor())
+    return AboutGroup(group, supervisor->Run(group, &detail::SupervisedGroup::Delete));
+  return AboutGroup(group, running_->launcher().Delete(group));
 }
 
 Result<std::vector<std::string>> Host::ListGroups() const { return running_->directory().List(); }
@@ -264,19 +272,18 @@ std::string Host::DirectoryOf(const std::string& group) const {
   return running_->directory().PathOf(group);
 }
 
-std::string Host::metrics() const { return detail::MetricsOfGroups(running_->groups().Measure()); }
+std::string Host::metrics() const { return detail::MetricsOfGroups(running_->Measure()); }
 
 std::map<std::string, ServerVerdict> Host::verdicts() const {
   std::map<std::string, ServerVerdict> all;
-  for (const auto& [group, measured] : running_->groups().Measure())
-    all[group] = measured.facts.verdict;
+  for (const auto& [group, measured] : running_->Measure()) all[group] = measured.facts.verdict;
   return all;
 }
 
 void Host::Stop() { running_->groups().Stop(); }
 
 Status Host::Wait() {
-  if (Status may = CheckMayWait(); !may.ok()) return may;
+  if (Status may = detail::CheckMayWait(); !may.ok()) return may;
   running_->groups().Wait();
   return running_->journal().Outcome();
 }

@@ -2,19 +2,26 @@
 // for example. Each is a *group*: a cluster with its own name, state machine, members
 // and directory. docs/embed/groups.md begins with a whole program.
 //
-//   auto host = *Host::Open({.directory = "data", .self = "a=10.0.0.1:7101,10.0.0.1:7201"});
+//   auto host = *Host::Open({.directory = "data", .self = "a=10.0.0.1:7101,10.0.0.1:7201",
+//                            .make_machine = [](auto&) { return std::make_unique<Shop>(); }});
+//   host->Wait();
+//
+// With this factory the host looks after its groups, and quoratectl or an AdminClient
+// (admin_client.h) creates and moves them. Without it, the program does all that:
+//
 //   host->Init("shard-1", {"a=...", "b=...", "c=..."});                       once
 //   auto shard = *host->Start("shard-1", std::make_unique<Shop>());           a Service
 //
 // A GroupsClient (groups_client.h) calls all groups, and a Client the one in
 // ClientOptions::cluster. The other members of a group may be on hosts, or be lone services.
 //
-// Any thread may call a host. Only Stop and metrics do not wait, so only these two may be called by
-// a callback or a state machine.
+// Any thread may call a host. Only Stop, ServiceOf, metrics and verdicts do not wait, so only these
+// may be called by a callback, a state machine or the factory.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -71,8 +78,13 @@ struct HostOptions {
   std::size_t disk_threads = 4;        // writes and syncs of logs
   std::size_t background_threads = 2;  // snapshots and checks
 
-  // The host hands groups over until each host leads its share. Groups whose voters have different
-  // priorities are left alone, and so are those with a voter that is down.
+  // Groups that have the same voters are handed over until each of those hosts leads as many of
+  // them, give or take one. Each such set of groups is divided by itself, so with many small sets
+  // the hosts' totals are even only on average. Load is not measured.
+  //
+  // A lead goes only to a server that keeps up, and that answers at its address for clients. Left
+  // alone are groups with a voter that is down, groups whose voters have different priorities, and
+  // for an hour the leader that Client::HandOver has chosen.
   bool spreads_leaders = true;
 
   // Each group keeps about this divided by `groups_max` as its log, and at least 1 MiB. Four fifths
@@ -84,6 +96,23 @@ struct HostOptions {
   // They also fail together if it fails. After a crash, a group's directory is whole only with the
   // journal, until Open or FlushJournal. The option can change at any start.
   bool has_journal = false;
+
+  // The factory: it returns a group's state machine in its first state, or null for a name that the
+  // program does not know. Several threads may call it at once, also before Open returns. With it,
+  // the host
+  //   - starts the groups that it has, and completes joins that were interrupted;
+  //   - starts a failed group again, after 1 to 16 s plus four times the length of its last start.
+  //     One that its peers have rejected, or that has ended with kConflict, with kForeign or by
+  //     Service::Stop, waits for a repair or for the next Open;
+  //   - moves the directory of a group that has removed it to removed/, and erases nothing.
+  std::function<std::unique_ptr<ServiceMachine>(const std::string& group)> make_machine{};
+  // With a factory: the options for each start of a group, on the terms of Start. Null: the
+  // defaults.
+  std::function<ServiceOptions(const std::string& group)> options_of{};
+
+  // As in ServiceOptions. /metrics sums up all groups, and /readyz fails unless all can serve here.
+  // Both take `?group=NAME`, or a pattern such as `shard-*`, and /metrics then shows each group.
+  std::string http{};
 };
 
 // The most file descriptors that a group needs. On trunks, 16 are enough.
@@ -92,8 +121,8 @@ inline constexpr std::size_t kDescriptorsPerGroup = 32;
 // The threads, ports and directory that many groups share.
 class Host {
  public:
-  // Locks the directory, replays its journal, starts the threads and opens the ports. No group runs
-  // yet.
+  // Locks the directory, replays its journal, starts the threads and opens the ports. With a
+  // factory, the groups then start in the background. Without one, no group runs yet.
   static Result<std::unique_ptr<Host>> Open(const HostOptions& options);
   // For a host that does not run: moves all that its journal holds into the groups' directories,
   // which can then be moved or copied alone. Of `options`, only `directory` is needed. If a group
@@ -105,11 +134,12 @@ class Host {
   Host& operator=(const Host&) = delete;
 
   // Makes a founder's directory for a group, once, as Service::Init does. The name of a group has
-  // up to 200 letters, digits and . _ - + and does not begin with a dot.
+  // up to 200 letters, digits and . _ - + and does not begin with a dot. A host with a factory also
+  // starts the group, and takes `options_of` in place of `options`.
   Status Init(const std::string& group, const std::vector<std::string>& servers,
               const ServiceOptions& options = {});
 
-  // Starts this host's server of a group, as Service::Start does.
+  // Starts this host's server of a group, as Service::Start does. A host with a factory refuses it.
   //
   // A group is taken until its Service is destroyed (kConflict). kOverloaded: the host has
   // `groups_max`, or the process may not open enough files for one more.
@@ -129,10 +159,15 @@ class Host {
                                         std::unique_ptr<ServiceMachine> machine,
                                         const ServiceOptions& options = {});
 
+  // With a factory: the group's server, or null while it does not run. Do not keep it, since a
+  // group cannot start again while the program holds its last Service.
+  [[nodiscard]] std::shared_ptr<Service> ServiceOf(const std::string& group) const;
+
   // Deletes this host's data of a group that does not run here. Do it when the group has removed
   // this server: a member that is deleted has lost its disk. From then on Init refuses the name,
   // since a second directory of a founder would have forgotten its votes [N1]. Join takes it.
-  // It can be repeated, and is ok for a group that is deleted already.
+  // It can be repeated, and is ok for a group that is deleted already. It also erases what was set
+  // aside.
   Status Delete(const std::string& group);
 
   // The groups that have a directory here, whether they run or not, sorted. Start gives kNotFound
@@ -143,7 +178,8 @@ class Host {
 
   // Service::metrics of all groups, each sample with the label `group`.
   [[nodiscard]] std::string metrics() const;
-  // The verdict of each group that has a Service here, also if that has ended.
+  // The verdict of each group that has a Service here, also if that has ended. With a factory,
+  // these two also show the groups that have not started.
   [[nodiscard]] std::map<std::string, ServerVerdict> verdicts() const;
 
   // Asks all groups to end, and returns at once. A group that is starting ends when it has

@@ -120,6 +120,10 @@ struct ServiceOptions {
   // and does not wait for a busy state machine. So it may run on another thread, beside the
   // machine: touch only what is safe there, such as an atomic flag or a std::stop_source.
   std::function<void()> on_lead_lost{};
+
+  // An address such as "0.0.0.0:7280", at which one more thread serves /metrics, /readyz and /livez
+  // in plain HTTP. Whoever reaches it sees names and figures, but no data, and can change nothing.
+  std::string http{};
 };
 
 // For Service::Init. Each founder is given the same `cluster` and `servers`.

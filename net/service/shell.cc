@@ -258,7 +258,8 @@ detail::ServerMetrics Shell::MeasureAt(const NodeStatus& current) const {
                           .members = sessions_->node().members(now)};
   for (const MemberStatus& each : facts.members.members)
     if (each.member.node == current.node) facts.member_role = each.member.role;
-  return {std::move(facts), measures()};
+  return {std::move(facts), measures(),
+          options_.tls != nullptr ? std::optional(options_.tls->TimeUntilExpiry()) : std::nullopt};
 }
 
 }  // namespace paxos::service

@@ -27,6 +27,8 @@ using paxos::detail::Pings;
 
 // A trunk's hello asks for this cluster, which no name gives. Whoever has no trunks refuses it.
 inline constexpr ClusterId kTrunkCluster{0xffff'7472'756e'6b01};
+// What an administrator asks for, to talk to the host itself and not to one of its groups.
+inline constexpr ClusterId kHostCluster{0xffff'0068'6f73'7401};
 
 // How a channel ends whose group has to be dialed without a trunk.
 Status NoTrunkThere();

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "net/service/host/host_protocol.h"
 #include "net/service/server/server.h"
 #include "paxos/session/client.h"
 #include "tests/fuzz/target.h"
@@ -124,6 +125,7 @@ void RunRequests(std::string_view bytes) {
     if (!request) continue;
     const auto* question = std::get_if<Question>(&request->body);
     const auto inquiry = Reread<AnyInquiry>(question != nullptr ? question->payload : "");
+    if (question != nullptr) Reread<detail::HostRequest>(question->payload);
     if (!inquiry || !std::holds_alternative<MemberChange>(*inquiry)) requests.push_back(*request);
   }
   static LoneServer server;
@@ -165,6 +167,7 @@ void RunResponses(std::string_view bytes) {
       Reread<LocalAnswer>(answer->payload);
       Reread<EmittedPage>(answer->payload);
       Reread<detail::Outline>(answer->payload);
+      Reread<detail::HostResponse>(answer->payload);
     }
   }
 }
@@ -189,6 +192,7 @@ Seeds Requests() {
            HandOverInquiry{NodeId(2)}, LocalInquiry{"what", kTtl},
            ReadEmitted{.name = "a", .wait = kTtl}, OutlineInquiry{}, detail::VerdictInquiry{}})
     seeds.push_back(of(Question{Encode(inquiry)}));
+  seeds.push_back(of(Question{Encode(detail::HostRequest{"g", detail::FoundReplica{{"a"}}})}));
   return seeds;
 }
 

@@ -42,22 +42,17 @@ std::string LabelsOf(const MemberInfo& member) {
 }
 
 void AddLeaderMetrics(MetricsText& out, const MembersStatus& all) {
-  int voters = 0;
-  int keeping_up = 0;
   out.Family("member_keeps_up", "gauge", "1 if a member answers the leader and is close behind.");
   for (const MemberStatus& one : all.members) {
     const int keeps_up = FollowingOf(all, one).value_or(Following{}).keeps_up ? 1 : 0;
     out.Sample(LabelsOf(one.member), keeps_up);
-    if (one.member.role != MemberRole::kVoter) continue;
-    ++voters;
-    keeping_up += keeps_up;
   }
   out.Family("member_lag_slots", "gauge", "Slots of the leader's log that a member lacks.");
   for (const MemberStatus& one : all.members) {
     if (const auto lag = FollowingOf(all, one).value_or(Following{}).lag)
       out.Sample(LabelsOf(one.member), *lag);
   }
-  out.Gauge("spare_voters", keeping_up - (voters / 2 + 1),
+  out.Gauge("spare_voters", SpareVoters(all),
             "Voters that keep up, beyond the majority that is needed.");
 }
 
@@ -119,6 +114,17 @@ std::optional<Following> FollowingOf(const MembersStatus& all, const MemberStatu
                    all.chosen.value() - std::min(all.chosen, one.health->chosen).value()};
 }
 
+int SpareVoters(const MembersStatus& all) {
+  int voters = 0;
+  int keeping_up = 0;
+  for (const MemberStatus& one : all.members) {
+    if (one.member.role != MemberRole::kVoter) continue;
+    ++voters;
+    if (FollowingOf(all, one).value_or(Following{}).keeps_up) ++keeping_up;
+  }
+  return keeping_up - (voters / 2 + 1);
+}
+
 void AddNodeFacts(MetricsText& out, const NodeFacts& facts) {
   out.Family("server_info", "gauge", "Always 1. The labels name this server and its cluster.");
   out.Sample("{" + Label("cluster_id", std::to_string(facts.cluster.value())) + "," +
@@ -169,10 +175,29 @@ void AddNodeMeasures(MetricsText& out, const NodeMeasures& measures) {
   out.Gauge("disk_size_bytes", space.capacity, "Size of the data directory's file system.");
 }
 
+void ServerMetrics::AddMeasuresTo(MetricsText& out) const {
+  AddNodeMeasures(out, measures);
+  out.Counter("leader_changes_total", measures.leader_changes,
+              "New leaders that this server has seen.");
+  if (certificate_left) {
+    out.Gauge("certificate_left_seconds", *certificate_left / std::chrono::seconds{1},
+              "Time until this server's certificate expires.");
+  }
+  if (!requests) return;
+  out.Gauge("sessions", sessions, "Open sessions.");
+  out.Counter("calls_total", requests->calls, "Calls that have come to this server.");
+  out.Counter("reads_total", requests->reads, "Questions that have come to this server.");
+  out.Counter("failures_total", requests->failures,
+              "Requests that were told to try again, as at a bound.");
+  out.Family("call_seconds", "histogram",
+             "Time from a call's arrival to its answer. Under load, only some calls are timed.");
+  out.Histogram("", kStepBucketSeconds, requests->call_times.counts, requests->call_times.seconds);
+}
+
 std::string ServerMetrics::Text() const {
   MetricsText out("quorate_");
   AddNodeFacts(out, facts);
-  AddNodeMeasures(out, measures);
+  AddMeasuresTo(out);
   return out.text();
 }
 
@@ -213,6 +238,9 @@ NodeMeters::~NodeMeters() { runtime_.RemoveTurnHandler(*this); }
 // From the turn that proposes a slot to the end of the turn that applies it.
 Instant NodeMeters::OnTurn(Instant turn_began) {
   const Replica& replica = node_.replica();
+  const std::optional<NodeId> leader =
+      replica.IsLeading() ? replica.options().self : replica.leader_hint();
+  if (leader && std::exchange(leader_, leader) != leader) ++leader_changes_;
   const Leading* const leading = replica.proposer().leading();
   if (leading == nullptr) return kNever;
   if (std::exchange(ballot_, leading->ballot) != leading->ballot) {
@@ -233,7 +261,8 @@ NodeMeasures NodeMeters::Read() const {
   return {.syncs = syncs_->times,
           .commits = commits_,
           .directory = directory_,
-          .backlog = node_.backlog()};
+          .backlog = node_.backlog(),
+          .leader_changes = leader_changes_};
 }
 
 }  // namespace paxos::service::detail

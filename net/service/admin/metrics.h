@@ -89,6 +89,8 @@ struct Following {
 };
 // None: this server does not lead, and so it cannot tell.
 std::optional<Following> FollowingOf(const MembersStatus& all, const MemberStatus& one);
+// For a leader: the voters that keep up, beyond a majority.
+int SpareVoters(const MembersStatus& all);
 
 struct NodeFacts {
   ClusterId cluster{};
@@ -115,12 +117,16 @@ struct StepTimes {
   std::array<std::uint64_t, kStepBucketSeconds.size() + 1> counts{};
   double seconds = 0;
 
-  void Add(Duration time) {
+  void Add(Duration time, std::uint64_t weight = 1) {
     const double more = std::chrono::duration<double>(time).count();
     const auto* bucket =
         std::lower_bound(kStepBucketSeconds.begin(), kStepBucketSeconds.end(), more);
-    ++counts.at(static_cast<std::size_t>(bucket - kStepBucketSeconds.begin()));
-    seconds += more;
+    counts.at(static_cast<std::size_t>(bucket - kStepBucketSeconds.begin())) += weight;
+    seconds += more * static_cast<double>(weight);
+  }
+  void Add(const StepTimes& more) {
+    for (std::size_t i = 0; i < counts.size(); ++i) counts[i] += more.counts[i];
+    seconds += more.seconds;
   }
 };
 
@@ -130,6 +136,15 @@ struct NodeMeasures {
   StepTimes commits{};
   std::string directory{};
   BacklogStatus backlog{};  // at present
+  std::uint64_t leader_changes = 0;
+};
+
+// Since the server started.
+struct RequestCounts {
+  std::uint64_t calls = 0;
+  std::uint64_t reads = 0;
+  std::uint64_t failures = 0;
+  StepTimes call_times{};
 };
 
 void AddNodeFacts(MetricsText& out, const NodeFacts& facts);
@@ -140,6 +155,14 @@ void AddProcessMetrics(MetricsText& out);
 struct ServerMetrics {
   NodeFacts facts{};
   NodeMeasures measures{};
+  std::optional<Duration> certificate_left{};
+  // ---- of a Service
+  std::optional<RequestCounts> requests{};
+  std::size_t sessions = 0;
+  bool is_lead_chosen = false;  // by an operator
+
+  // All but the facts.
+  void AddMeasuresTo(MetricsText& out) const;
   [[nodiscard]] std::string Text() const;
 };
 
@@ -169,6 +192,8 @@ class NodeMeters final : private net::TurnHandler {
   std::deque<Proposed> proposed_;  // and not chosen yet
   Ballot ballot_{};                // in which they were proposed
   Slot next_slot_{};
+  std::optional<NodeId> leader_;  // the last that was known
+  std::uint64_t leader_changes_ = 0;
 };
 
 }  // namespace paxos::service::detail

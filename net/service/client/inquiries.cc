@@ -126,6 +126,13 @@ Result<MembersReport> FetchMembers(const ClientOptions& options, const MembersIn
       options, [&](Caller& caller, auto on_end) { AskForMembers(caller, inquiry, on_end); });
 }
 
+Result<NodeStatus> detail::FetchOwnStatus(const ClientOptions& options) {
+  return AskAndWait<Result<NodeStatus>>(options, [](Caller& caller, auto on_end) {
+    caller.KeepToGivenServers();
+    AskForStatus(caller, on_end);
+  });
+}
+
 void detail::CompareOutline(Caller& caller, std::uint32_t own, Callback<Outline> on_end) {
   caller.AskForOutline([own, on_end = std::move(on_end)](const Result<std::string>& answer) {
     const Result<Outline> theirs = Decoded<Outline>(answer);

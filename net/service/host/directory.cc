@@ -12,14 +12,6 @@ namespace {
 
 constexpr std::size_t kGroupNameBytesMax = 200;
 
-Status MakeIfMissing(const std::string& folder) {
-  std::error_code error;
-  if (std::filesystem::create_directories(folder, error))
-    return storage::FileSystem::Posix().SyncDirectory(folder + "/..");
-  return error ? storage::SystemFailure("mkdir", folder, error.value())
-               : storage::detail::ProvideFolder(folder);
-}
-
 bool IsLink(const std::filesystem::path& path) {
   std::error_code is_missing;
   return std::filesystem::is_symlink(path, is_missing);
@@ -49,6 +41,14 @@ Status CheckGroupName(const std::string& group) {
           "its name must have 1 to 200 letters, digits and . _ - +, and not begin with a dot"};
 }
 
+Status MakeIfMissing(const std::string& folder) {
+  std::error_code error;
+  if (std::filesystem::create_directories(folder, error))
+    return storage::FileSystem::Posix().SyncDirectory(folder + "/..");
+  return error ? storage::SystemFailure("mkdir", folder, error.value())
+               : storage::detail::ProvideFolder(folder);
+}
+
 Status HostDirectory::Open() {
   if (Status made = MakeIfMissing(path_); !made.ok()) return made;
   auto lock = storage::DirectoryLock::Take(path_);
@@ -72,6 +72,10 @@ Status HostDirectory::Open() {
     if (std::error_code error; std::filesystem::is_empty(TombstoneOf(group), error)) continue;
     static_cast<void>(FinishDeleting(group));  // what stays only takes room
   }
+  const paxos::detail::MutexLock guard(mutex_);
+  for (const std::string& group : *deleted)
+    if (CheckGroupName(group).ok())
+      given_up_[group] = storage::Exists(AsideOf(group)).value_or(false);
   return Status::Ok();
 }
 
@@ -81,6 +85,10 @@ std::string HostDirectory::PathOf(const std::string& group) const {
 
 std::string HostDirectory::TombstoneOf(const std::string& group) const {
   return path_ + "/deleted/" + group;
+}
+
+std::string HostDirectory::AsideOf(const std::string& group) const {
+  return path_ + "/removed/" + group;
 }
 
 Result<std::vector<std::string>> HostDirectory::List() const {
@@ -117,7 +125,46 @@ Status HostDirectory::Delete(const std::string& group) {
   }
   Status status = EmptyFolder(TombstoneOf(group));
   if (status.ok()) status = files.Rename(PathOf(group), TombstoneOf(group));
-  return status.ok() ? FinishDeleting(group) : status;
+  if (!status.ok()) return status;
+  paxos::detail::MutexLock guard(mutex_);
+  given_up_.try_emplace(group, false);
+  guard.unlock();
+  return FinishDeleting(group);
+}
+
+// [N1] The tombstone is durable before the directory goes.
+Status HostDirectory::SetAside(const std::string& group) {
+  storage::FileSystem& files = storage::FileSystem::Posix();
+  const auto lock = storage::DirectoryLock::Take(PathOf(group));
+  if (!lock && lock.error().code() != ErrorCode::kNotFound) return lock.error();
+  if (!lock && !IsLink(PathOf(group))) return Status::Ok();
+  for (const std::string& folder : {TombstoneOf(group), AsideOf(""), AsideOf(group)})
+    if (Status made = MakeIfMissing(folder); !made.ok()) return made;
+  std::string place;
+  for (int number = 1; place.empty() || IsLink(place) || storage::Exists(place).value_or(false);
+       ++number)
+    place = AsideOf(group) + "/" + std::to_string(number);
+  if (Status moved = files.Rename(PathOf(group), place); !moved.ok()) return moved;
+  paxos::detail::MutexLock guard(mutex_);
+  given_up_[group] = true;
+  guard.unlock();
+  const Status synced = files.SyncDirectory(AsideOf(group));
+  return synced.ok() ? files.SyncDirectory(PathOf("")) : synced;
+}
+
+Status HostDirectory::EraseSetAside(const std::string& group) {
+  paxos::detail::MutexLock guard(mutex_);
+  if (!given_up_.contains(group) || !given_up_[group]) return Status::Ok();
+  guard.unlock();
+  Status erased = storage::detail::RemoveFolder(AsideOf(group));
+  guard.lock();
+  if (erased.ok()) given_up_[group] = false;
+  return erased;
+}
+
+std::map<std::string, bool> HostDirectory::given_up() const {
+  const paxos::detail::MutexLock guard(mutex_);
+  return given_up_;
 }
 
 // [N1] Without the syncs, a loss of power could bring the group back as an empty directory.

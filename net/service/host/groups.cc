@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/service/names.h"
+
 namespace paxos::service::detail {
 
 Result<std::shared_ptr<HostedGroup>> HostGroups::Take(const std::string& name,
@@ -33,20 +35,88 @@ Result<std::shared_ptr<HostedGroup>> HostGroups::Take(const std::string& name,
 void HostGroups::Release(const std::string& name, std::unique_ptr<HostedGroup> group) {
   std::unique_lock lock(mutex_);
   taken_.at(name).group = nullptr;
+  if (const auto last = group->past_metrics()) {
+    AddCounters(past_, *last);
+    const ServerVerdict& end = last->facts.verdict;
+    if (end.state == ServerState::kFailed || end.state == ServerState::kOutOfSpace) ++failures_;
+    if (notes_.contains(name) && notes_[name].verdict.state == ServerState::kStopped)
+      notes_[name].verdict = end;
+  }
   lock.unlock();
   group.reset();
   lock.lock();
   taken_.erase(name);
 }
 
-std::map<std::string, ServerMetrics> HostGroups::Measure() const {
-  std::map<std::string, ServerMetrics> all;
+void HostGroups::Note(const ReplicaInfo& replica) {
   const std::lock_guard lock(mutex_);
+  notes_[replica.group] = replica;
+}
+
+void HostGroups::Expect(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  notes_.try_emplace(name, ReplicaInfo{.group = name, .verdict = VerdictOfMaking()});
+}
+
+void HostGroups::Forget(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  notes_.erase(name);
+}
+
+HostMetrics HostGroups::Measure(Shown shown, const std::string& pattern) const {
+  const net::Certified wanted{.groups = {pattern}};
+  const std::lock_guard lock(mutex_);
+  HostMetrics all{.past = past_, .failures = failures_};
   for (const auto& [name, taken] : taken_) {
-    auto metrics = taken.group != nullptr ? taken.group->metrics() : std::nullopt;
-    if (metrics) all.emplace(name, *std::move(metrics));
+    if (taken.group == nullptr || !net::detail::NamesGroup(wanted, name)) continue;
+    if (auto metrics = taken.group->metrics())
+      all.groups.emplace(name, *std::move(metrics));
+    else if (const auto last = taken.group->past_metrics())
+      AddCounters(all.past, *last);
+  }
+  if (shown == Shown::kServices) return all;
+  for (const auto& [name, note] : notes_) {
+    if (all.groups.contains(name) || !net::detail::NamesGroup(wanted, name)) continue;
+    const bool is_new = note.verdict == VerdictOfMaking();
+    all.groups[name].facts = {.cluster = ClusterIdOf(name),
+                              .verdict = note.verdict,
+                              .member_role = is_new ? MemberRole::kLearner : MemberRole::kVoter};
   }
   return all;
+}
+
+std::vector<std::string> HostGroups::Names() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::string> names;
+  names.reserve(notes_.size());
+  for (const auto& [name, note] : notes_) names.push_back(name);
+  return names;
+}
+
+std::optional<ReplicaInfo> HostGroups::Describe(const std::string& name) const {
+  const std::lock_guard lock(mutex_);
+  if (!notes_.contains(name)) return std::nullopt;
+  ReplicaInfo replica = notes_.at(name);
+  const HostedGroup* const group = taken_.contains(name) ? taken_.at(name).group : nullptr;
+  if (auto metrics = group != nullptr ? group->metrics() : std::nullopt) {
+    replica.node = metrics->facts.members.node;
+    replica.verdict = std::move(metrics->facts.verdict);
+    if (!group->HasEnded()) replica.members = std::move(metrics->facts.members);
+  }
+  return replica;
+}
+
+std::set<std::string> HostGroups::ChosenLeads() const {
+  std::set<std::string> names;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [name, taken] : taken_)
+    if (taken.group != nullptr && taken.group->IsLeadChosen()) names.insert(name);
+  return names;
+}
+
+bool HostGroups::is_stopping() const {
+  const std::lock_guard lock(mutex_);
+  return is_stopping_;
 }
 
 std::map<std::string, MembersStatus> HostGroups::Members() const {

@@ -7,11 +7,20 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
+#include <vector>
 
+#include "net/service/host/group_metrics.h"
 #include "net/service/host/hosted_group.h"
+#include "net/service/survey.h"
 
 namespace paxos::service::detail {
+
+// Of a group that this host is about to found or to join.
+inline ServerVerdict VerdictOfMaking() {
+  return {ServerState::kWaiting, "its directory is being made"};
+}
 
 class HostGroups : public std::enable_shared_from_this<HostGroups> {
  public:
@@ -23,8 +32,22 @@ class HostGroups : public std::enable_shared_from_this<HostGroups> {
                                             std::unique_ptr<HostedGroup> group,
                                             const CheckRoom& check_room);
 
-  // By name.
-  [[nodiscard]] std::map<std::string, ServerMetrics> Measure() const;
+  // Each group with a directory has a note, which is shown while the group has no Service.
+  void Note(const ReplicaInfo& replica);
+  // Notes VerdictOfMaking, unless the group has a note.
+  void Expect(const std::string& name);
+  void Forget(const std::string& name);
+
+  enum class Shown : std::uint8_t { kServices, kAll };
+  // `pattern` is a name, or the beginning of names and a star.
+  [[nodiscard]] HostMetrics Measure(Shown shown, const std::string& pattern = "*") const;
+  // Of all notes, sorted.
+  [[nodiscard]] std::vector<std::string> Names() const;
+  // None: the group has no note.
+  [[nodiscard]] std::optional<ReplicaInfo> Describe(const std::string& name) const;
+  // The groups that an operator has asked this host to lead.
+  [[nodiscard]] std::set<std::string> ChosenLeads() const;
+  [[nodiscard]] bool is_stopping() const;
   // For the groups that know a leader.
   [[nodiscard]] std::map<std::string, MembersStatus> Members() const;
   void HandOver(const std::string& name, NodeId to);
@@ -43,6 +66,9 @@ class HostGroups : public std::enable_shared_from_this<HostGroups> {
   mutable std::mutex mutex_;
   std::condition_variable stopping_;
   std::map<std::string, Taken> taken_;
+  std::map<std::string, ReplicaInfo> notes_;
+  ServerMetrics past_ = HostMetrics{}.past;
+  std::uint64_t failures_ = 0;
   bool is_stopping_ = false;
 };
 

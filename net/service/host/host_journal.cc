@@ -1,14 +1,13 @@
 #include "net/service/host/host_journal.h"
 
-#include <atomic>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
 #include "net/runtime.h"
+#include "net/service/admin/in_parallel.h"
 #include "net/service/host/budgets.h"
 #include "net/service/names.h"
-#include "paxos/threads.h"
 #include "storage/data_directory.h"
 #include "storage/journal/replay.h"
 
@@ -55,21 +54,10 @@ void HostJournal::ReplayAll(JournalShares& shares, const std::vector<std::string
   replays.reserve(groups.size());
   for (const std::string& group : groups)
     replays.emplace_back(std::exchange(by_cluster[ClusterIdOf(group)], {}), Status::Ok());
-  std::atomic<std::size_t> next = 0;
-  const auto replay = [&] {
-    for (std::size_t i = next++; i < groups.size(); i = next++)
-      replays[i].second = ReplayFrom(replays[i].first, groups[i])
-                              .Annotate(groups[i] + ": the journal is not replayed");
-  };
-  std::vector<std::jthread> others;
-  try {
-    while (others.size() + 1 < std::min(options_.disk_threads, groups.size()))
-      others.push_back(paxos::detail::StartThread("q-log", replay));
-  } catch (const std::system_error&) {
-    // Fewer threads do it.
-  }
-  replay();
-  others.clear();
+  InParallel("q-log", options_.disk_threads, groups.size(), [&](std::size_t i) {
+    replays[i].second = ReplayFrom(replays[i].first, groups[i])
+                            .Annotate(groups[i] + ": the journal is not replayed");
+  });
   for (auto& [cluster, left] : by_cluster) shares.merge(left);
   for (auto& [left, replayed] : replays) {
     shares.merge(left);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "net/service/admin/authority_folder.h"
+#include "net/service/protocol.h"
 
 namespace paxos::service::detail {
 namespace {
@@ -112,6 +113,16 @@ std::string HostNetwork::TlsFolderOf(const std::string& group) const {
 HostedGroup::Ports HostNetwork::PortsFor(const std::string& tls_folder) {
   if (tls_folder != options_.tls) return {&*peers_, &*clients_, self_};
   return {&*peers_, &*clients_, self_, trunks_, calls_};
+}
+
+std::optional<net::ListenerOptions> HostNetwork::OwnListenerOptions() {
+  if (trunks_ == nullptr) return std::nullopt;
+  return net::ListenerOptions{
+      .address = *net::ParseAddress(options_.client_listen),
+      .connection = ClientConnectionOptions(),
+      .tls = tls_ != nullptr ? tls_->ForGroup(std::nullopt, net::detail::kHostCluster) : nullptr,
+      .admits_plain_from_loopback = false,
+      .shared_port = &*clients_};
 }
 
 // [D2] A group that cannot open a file has failed, so none is started that might take the last.

@@ -33,6 +33,8 @@ class HostNetwork {
   [[nodiscard]] std::string TlsFolderOf(const std::string& group) const;
   // For a group with that folder.
   [[nodiscard]] HostedGroup::Ports PortsFor(const std::string& tls_folder);
+  // For the host's own listener at the port for clients. None: only its groups have certificates.
+  [[nodiscard]] std::optional<net::ListenerOptions> OwnListenerOptions();
   // Sets the descriptors of so many groups aside, or says kOverloaded.
   Status MakeRoomFor(std::size_t groups, std::size_t on_trunks);
 

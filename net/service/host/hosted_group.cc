@@ -50,6 +50,7 @@ void HostedGroup::RunEnd(std::function<void()> end) {
 
 void HostedGroup::OnGone() {
   const std::lock_guard lock(mutex_);
+  if (server_ != nullptr) past_metrics_ = server_->metrics();
   server_ = nullptr;
 }
 
@@ -72,6 +73,16 @@ std::optional<ServerMetrics> HostedGroup::metrics() const {
 std::optional<MembersStatus> HostedGroup::MembersIfLed() const {
   const std::lock_guard lock(mutex_);
   return server_ != nullptr ? server_->MembersIfLed() : std::nullopt;
+}
+
+bool HostedGroup::IsLeadChosen() const {
+  const std::lock_guard lock(mutex_);
+  return server_ != nullptr && server_->is_lead_chosen();
+}
+
+std::optional<ServerMetrics> HostedGroup::past_metrics() const {
+  const std::lock_guard lock(mutex_);
+  return past_metrics_;
 }
 
 bool HostedGroup::HasEnded() const {

@@ -54,6 +54,9 @@ class HostedGroup {
   // None: it has no server.
   [[nodiscard]] std::optional<ServerMetrics> metrics() const;
   [[nodiscard]] std::optional<MembersStatus> MembersIfLed() const;
+  [[nodiscard]] bool IsLeadChosen() const;
+  // The last ones of its server, once that is gone.
+  [[nodiscard]] std::optional<ServerMetrics> past_metrics() const;
   [[nodiscard]] bool HasEnded() const;
 
  private:
@@ -64,8 +67,9 @@ class HostedGroup {
   storage::Worker file_writer_{&threads_->small_files};
   std::jthread closer_;
   storage::Worker machine_{&threads_->machines};
-  mutable std::mutex mutex_;  // for these two
+  mutable std::mutex mutex_;  // for all below
   RunningServer* server_ = nullptr;
+  std::optional<ServerMetrics> past_metrics_;
   bool must_stop_ = false;
 };
 

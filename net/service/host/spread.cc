@@ -61,8 +61,9 @@ const MemberInfo* NeediestVoter(const MembersStatus& group, Surplus& surplus) {
 
 }  // namespace
 
-std::map<std::string, NodeId> LeaderSpread::Plan(
-    Instant now, const std::map<std::string, MembersStatus>& groups) {
+std::map<std::string, NodeId> LeaderSpread::Plan(Instant now,
+                                                 const std::map<std::string, MembersStatus>& groups,
+                                                 const std::set<std::string>& staying) {
   std::erase_if(tried_,
                 [&](const auto& each) { return now - each.second >= kBetweenTriesOfAGroup; });
   std::map<HostSet, std::vector<std::string>> sets;
@@ -76,7 +77,8 @@ std::map<std::string, NodeId> LeaderSpread::Plan(
     SubtractShares(hosts, names.size(), surplus);
     for (const std::string& name : names) {
       const MembersStatus& group = groups.at(name);
-      if (group.leader != group.node || plan.size() == kHandOversAtOnce) continue;
+      if (group.leader != group.node || staying.contains(name) || plan.size() == kHandOversAtOnce)
+        continue;
       long& own = surplus[LeaderOf(group)->peer_address];
       const MemberInfo* const successor = own > 0 ? NeediestVoter(group, surplus) : nullptr;
       if (successor == nullptr || !tried_.emplace(name, now).second) continue;

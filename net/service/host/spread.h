@@ -7,6 +7,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "paxos/members/change.h"
@@ -17,8 +18,10 @@ class LeaderSpread {
  public:
   // Takes this host's view of each group that runs, and returns the successor for some of them. A
   // group is tried at most once in 10 s, since its calls wait during an attempt that fails.
+  // The groups in `staying` count, but are not moved.
   std::map<std::string, NodeId> Plan(Instant now,
-                                     const std::map<std::string, MembersStatus>& groups);
+                                     const std::map<std::string, MembersStatus>& groups,
+                                     const std::set<std::string>& staying = {});
 
  private:
   std::map<std::string, Instant> tried_;

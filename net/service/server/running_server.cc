@@ -53,6 +53,7 @@ RunningServer::RunningServer(ServiceMachine& machine, const ServiceOptions& opti
 RunningServer::~RunningServer() {
   Stop();
   loop_.Join();
+  monitor_.reset();
   if (hosted_) hosted_->OnGone();
   RunOnOwnThread([this, may_wait = !IsLoopThread()] {
     if (may_wait) net::detail::LoopThreadMark() = false;  // for the machine's destructor
@@ -84,6 +85,7 @@ Status RunningServer::Open(std::unique_ptr<ServiceMachine> machine, ServiceOptio
       opened = StatusOfException();
     }
   });
+  if (opened.ok() && !options.http.empty()) opened = OpenMonitor(options.http);
   const MutexLock lock(mutex_);
   return opened.ok() ? callback_failure_ : opened;
 }
@@ -106,6 +108,21 @@ Status RunningServer::OpenHere(const ServiceOptions& options, const Setup& setup
     loop_.runtime().OnSignals({SIGINT, SIGTERM}, [this](int /*signal*/) { MakeWay(); });
   Publish();
   loop_.runtime().AddTurnHandler(*this);
+  return Status::Ok();
+}
+
+Status RunningServer::OpenMonitor(const std::string& address) {
+  const Status lone(ErrorCode::kNotFound, "only a host has groups");
+  const auto text = [this, lone](const std::string& group) {
+    return group.empty() ? Result<std::string>(metrics().Text()) : lone;
+  };
+  const auto obstacle = [this, lone](const std::string& group) -> Result<std::string> {
+    if (!group.empty()) return lone;
+    return ObstacleOf(status().verdict);
+  };
+  auto port = MonitorPort::Open(address, {.metrics = text, .obstacle = obstacle});
+  if (!port) return port.error();
+  monitor_ = *std::move(port);
   return Status::Ok();
 }
 
@@ -157,6 +174,11 @@ ServerMetrics RunningServer::metrics() const {
   return metrics;
 }
 
+bool RunningServer::is_lead_chosen() const {
+  const MutexLock lock(mutex_);
+  return metrics_.is_lead_chosen;
+}
+
 std::optional<MembersStatus> RunningServer::MembersIfLed() const {
   const MutexLock lock(mutex_);
   return status_.leader ? std::optional(metrics_.facts.members) : std::nullopt;
@@ -174,9 +196,12 @@ void RunningServer::TearDown(const std::exception_ptr& thrown) {
   try {
     if (thrown) std::rethrow_exception(thrown);
   } catch (...) {
-    End(StatusOfException());
+    const Status why = StatusOfException();
+    // kNotFound would say that the cluster has removed this server.
+    End(why.code() == ErrorCode::kNotFound ? Status(ErrorCode::kIo, why.message()) : why);
   }
   history_.Save();
+  monitor_.reset();
   server_.reset();
 }
 
@@ -207,7 +232,7 @@ Instant RunningServer::OnTurn(Instant now) {
 
 void RunningServer::Publish() {
   NodeStatus status = server_->status();
-  ServerMetrics metrics = server_->shell().MeasureAt(status);
+  ServerMetrics metrics = server_->MeasureAt(status);
   const MutexLock lock(mutex_);
   status_ = std::move(status);
   metrics_ = std::move(metrics);

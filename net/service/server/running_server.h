@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "net/loop.h"
+#include "net/service/admin/monitor_port.h"
 #include "net/service/server/server.h"
 #include "net/service/server/watched_machine.h"
 #include "paxos/threads.h"
@@ -36,6 +37,7 @@ class RunningServer final : private net::TurnHandler {
   std::optional<Status> WaitFor(Duration time);
   [[nodiscard]] NodeStatus status() const;
   [[nodiscard]] ServerMetrics metrics() const;
+  [[nodiscard]] bool is_lead_chosen() const;
   // None: it knows no leader.
   [[nodiscard]] std::optional<MembersStatus> MembersIfLed() const;
 
@@ -46,6 +48,7 @@ class RunningServer final : private net::TurnHandler {
   template <class Callback>
   Callback Guarded(Callback callback);
   Status OpenHere(const ServiceOptions& options, const Setup& setup);
+  Status OpenMonitor(const std::string& address);
   void ChooseExecutor(const ServiceOptions& options);
   void OnStopped();
   void TearDown(const std::exception_ptr& thrown);
@@ -75,6 +78,7 @@ class RunningServer final : private net::TurnHandler {
   std::unique_ptr<Server> server_;
   bool is_making_way_ = false;
   Status why_;
+  std::unique_ptr<MonitorPort> monitor_;
 };
 
 }  // namespace paxos::service::detail

@@ -7,83 +7,9 @@
 #include "net/service/server/watched_machine.h"
 #include "net/slices.h"
 #include "paxos/health.h"
-#include "storage/files/file_system.h"
 
 namespace paxos::service {
 namespace {
-
-SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup& setup,
-                                      const ServiceMachine& machine) {
-  SessionServerOptions sessions = options.tuning;
-  ReplicaOptions& replica = sessions.replica;
-  replica.self = setup.self.node;
-  replica.membership = setup.genesis().membership;
-  replica.alpha = setup.alpha;
-  replica.has_joined = setup.has_joined();
-  replica.cluster = setup.cluster;
-  replica.levels = {.core = kCoreLevel, .machine = detail::LevelOf(options, machine)};
-  if (options.read_lease != Duration{}) replica.read_lease = options.read_lease;
-  replica.gather_max = std::min(replica.gather_max, replica.heartbeat_interval);
-  replica.seed = net::DrawFromSystem();
-  replica.life = net::DrawFromSystem() | 1U;
-  replica.known_members = setup.others;
-  replica.known_members.push_back(setup.self);
-  for (const MemberInfo& member : replica.known_members)
-    sessions.client_addresses[member.node] = member.client_address;
-  return sessions;
-}
-
-ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
-                            std::shared_ptr<net::Tls> tls, const Server::OnEnd& on_end) {
-  const Duration spare_delay_max = options.tuning.replica.heartbeat_interval / 4;
-  return {
-      .directory = options.directory,
-      .genesis = setup.genesis(),
-      .storage = options.storage,
-      .transport = {.self = setup.self.node,
-                    .cluster = setup.cluster,
-                    .listen = *detail::ListenAddress(options.peer_listen, setup.self.peer_address),
-                    .spare_delay = std::clamp(options.spare_delay, {}, spare_delay_max)},
-      .tls = std::move(tls),
-      .tls_folder = options.tls,
-      .forks_for_snapshots = options.forks_for_snapshots,
-      .age_check_interval = options.tuning.age_check_interval,
-      .log = options.log,
-      .on_end = [on_end](Ending ending, const Status& why) {
-        // A program may delete the directory at kNotFound, so a missing file must not say that.
-        if (ending == Ending::kFailed && why.code() == ErrorCode::kNotFound)
-          return on_end({ErrorCode::kIo, why.message()});
-        if (ending != Ending::kCastOut) return on_end(why);
-        const bool is_about_disk = why.code() == ErrorCode::kDamaged;
-        on_end(
-            {why.code(), "the other servers refuse this one: " + why.message() +
-                             (is_about_disk ? ". Replace it by Join, with a new directory" : "")});
-      }};
-}
-
-void WarnIfNotAtHost(const Log& log, const MemberInfo& known, const MemberInfo& host) {
-  if (known.peer_address == host.peer_address && known.client_address == host.client_address)
-    return;
-  log(Severity::kWarning,
-      "the others look for this server at " + known.peer_address + " and " + known.client_address +
-          ", and not at its host. Tell them by UpdateMember, or by ServiceOptions::moved");
-}
-
-// It does not listen there by itself: an address that others dial may be that of a NAT.
-void WarnIfLeftBehind(const ServiceOptions& options, const MemberInfo& self,
-                      const Configuration& members) {
-  const MemberInfo* logged = members.Find(self.node);
-  if (logged != nullptr && options.hosted)
-    return WarnIfNotAtHost(options.log, *logged, options.hosted->ports().known_as);
-  if (logged == nullptr || !logged->has_moved || self.has_moved) return;
-  if ((logged->peer_address == self.peer_address || !options.peer_listen.empty()) &&
-      (logged->client_address == self.client_address || !options.client_listen.empty()))
-    return;
-  options.log(Severity::kWarning,
-              "the others look for this server at " + logged->peer_address + " and " +
-                  logged->client_address +
-                  ". To listen there, give them as ServiceOptions::peer_listen and client_listen");
-}
 
 // A host that the group does not list may join it, and may learn that a removal is done.
 bool IsOpenToAnyHost(std::string_view host, const AnyInquiry& inquiry, const Replica& replica) {
@@ -116,35 +42,15 @@ Result<std::string> AnswerAt(ServiceMachine& machine, const Levels& levels,
 
 }  // namespace
 
-std::uint32_t detail::LevelOf(const ServiceOptions& options, const ServiceMachine& machine) {
-  return machine.UnderstoodLevel() > 1 ? std::max(options.machine_level, machine.UnderstoodLevel())
-                                       : options.machine_level;
-}
-
-Status detail::OpenDatabase(ServiceMachine& machine, const std::string& directory, const Log& log) {
-  DiskState* const database = machine.disk_state();
-  if (database == nullptr) return Status::Ok();
-  const std::string folder = directory + "/machine";
-  storage::FileSystem& files = storage::FileSystem::Posix();
-  const Result<bool> is_there = storage::Exists(folder);
-  if (!is_there) return is_there.error();
-  Status opened = *is_there ? Status::Ok() : files.CreateDirectory(folder);
-  if (opened.ok()) opened = files.SyncDirectory(directory);
-  if (opened.ok())
-    opened = log ? database->OpenToServe(folder, std::bind_front(log, Severity::kWarning))
-                 : database->Open(folder);
-  return opened.Annotate("open the state machine's database");
-}
-
 Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const ServiceOptions& options,
                                               const Setup& setup, ServiceMachine& machine,
                                               OnEnd on_end) {
   if (Status s = CheckAddresses(options, setup.self); !s.ok()) return s;
-  const SessionServerOptions sessions = SessionOptionsOf(options, setup, machine);
+  const SessionServerOptions sessions = detail::SessionOptionsOf(options, setup, machine);
   if (Status s = sessions.Validate(); !s.ok()) return s.Annotate("ServiceOptions");
   const auto tls = LoadTlsOf(options, setup);
   if (!tls) return tls.error();
-  ShellOptions shell = ShellOptionsOf(options, setup, *tls, on_end);
+  ShellOptions shell = detail::ShellOptionsOf(options, setup, *tls, on_end);
   if (options.hosted) options.hosted->Equip(shell);
   auto disk = Shell::OpenDisk(runtime, shell);
   if (!disk) return disk.error();
@@ -172,12 +78,13 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   options.log(Severity::kInfo, TitleOf(setup.self) + " listens for servers at " +
                                    ShortText(shell.transport.listen) + ", and for clients at " +
                                    ShortText(clients));
-  WarnIfLeftBehind(options, setup.self, server->node().replica().KnownMembers());
+  detail::WarnIfLeftBehind(options, setup.self, server->node().replica().KnownMembers());
   if (const Duration pause = options.storage.check_interval;
       machine.disk_state() != nullptr && pause > Duration{})
     server->database_watch_.emplace(net::Now(), server->sessions_.node(), *server->disk_, pause,
                                     options.log);
   server->TellPortsOfMembers();
+  if (options.hosted) server->placement_.emplace(runtime, server->sessions_, options);
   return server;
 }
 
@@ -236,7 +143,22 @@ PersistSeq Server::DurableAtFounding() const {
   return PersistSeq{is_restored ? 1U : 0U};
 }
 
+NodeStatus Server::status() const {
+  NodeStatus current = shell_.status();
+  if (placement_) placement_->AddWarning(current);
+  return current;
+}
+
+detail::ServerMetrics Server::MeasureAt(const NodeStatus& current) const {
+  detail::ServerMetrics metrics = shell_.MeasureAt(current);
+  metrics.requests = meters_.counts();
+  metrics.sessions = open_sessions_;
+  metrics.is_lead_chosen = placement_ && placement_->IsChosen();
+  return metrics;
+}
+
 void Server::HandOver(NodeId to) {
+  if (placement_) return placement_->Offer(to);
   if (sessions_.IsLeading()) static_cast<void>(sessions_.node().HandOver(net::Now(), to));
 }
 
@@ -252,6 +174,7 @@ Instant Server::EndTurn(Instant now) {
   subscriptions_.EndTurn(now);
   ports_.SendBackups(now);
   apply_.EndTurn();
+  meters_.EndTurn();
   if (node().failed()) return kNever;
   return std::min(
       {sessions_.next_wakeup(), subscriptions_.next_wakeup(), apply_.next_wakeup(), tending});
@@ -261,6 +184,7 @@ Instant Server::EndTurn(Instant now) {
 Instant Server::TendMachine(Instant now, ServiceMachine& machine) {
   TellOfMembers();
   lead_.ReportFence();
+  open_sessions_ = sessions_.sessions().size();
   if (history_ != nullptr) history_->SaveIfDue(now);
   return database_watch_ ? database_watch_->OnTurn(now, *machine.disk_state()) : kNever;
 }
@@ -289,6 +213,7 @@ void Server::TellOfMembers() {
     ports_.SendToAll(MembersNews());
   }
   const bool is_first = !std::exchange(has_told_members_, true);
+  if (placement_ && (has_changed || is_first)) placement_->OnMembers();
   if (on_members_ && (has_changed || is_first)) on_members_(node().members(net::Now()));
 }
 
@@ -337,6 +262,7 @@ void Server::OnClientGone(ConnectionId connection) {
   requests_.OnDisconnect(connection);
   subscriptions_.OnDisconnect(connection);
   apply_.OnDisconnect(connection);
+  meters_.OnDisconnect(connection);
 }
 
 std::string Server::EncodedMembers() const {
@@ -354,6 +280,7 @@ std::string Server::MembersNews() const {
 void Server::OnAnswer(const Asker& asker, ServerAnswer answer) {
   if (std::holds_alternative<RetryReason>(answer) && asker.request != RequestId{})
     apply_.OnPushedBack(asker.connection);
+  meters_.OnAnswer(asker, answer);
   EncodeTo(asker.request, &response_);
   AppendAnswer(answer, &response_);
   if (SendResponse(asker)) return;
@@ -362,6 +289,7 @@ void Server::OnAnswer(const Asker& asker, ServerAnswer answer) {
 }
 
 void Server::On(const Asker& asker, const Question& question) {
+  meters_.OnRead();
   sessions_.Read(requests_.TimeOfCalls(), asker,
                  [this, asked = question.payload](const Asker& to) mutable {
                    AskMachine(to, std::move(asked), std::nullopt);
@@ -369,6 +297,7 @@ void Server::On(const Asker& asker, const Question& question) {
 }
 
 void Server::On(const Asker& asker, const LocalInquiry& inquiry) {
+  meters_.OnRead();
   if (!apply_.Admit(asker.connection, inquiry.question.size()))
     return OnAnswer(asker, RetryReason::kOverloaded);
   const auto look = [this, asked = inquiry.question](const Asker& to, std::optional<Duration> age) {
@@ -437,7 +366,8 @@ void Server::On(const Asker& asker, const MemberChange& change) {
 // A successor that was asked for "anybody else" would hand over as well.
 void Server::On(const Asker& asker, const HandOverInquiry& inquiry) {
   if (inquiry.to == NodeId{}) return OnAnswer(asker, Refused{"name the server that is to lead"});
-  Tell(asker, sessions_.node().HandOver(net::Now(), inquiry.to));
+  Tell(asker, placement_ ? placement_->HandOver(inquiry.to)
+                         : sessions_.node().HandOver(net::Now(), inquiry.to));
 }
 
 void Server::Tell(const Asker& asker, const ChangeAnswer& answer) {

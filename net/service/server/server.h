@@ -8,12 +8,15 @@
 
 #include "net/service/options.h"
 #include "net/service/protocol.h"
+#include "net/service/server/assembly.h"
 #include "net/service/server/client_ports.h"
 #include "net/service/server/database_watch.h"
 #include "net/service/server/first_start.h"
 #include "net/service/server/history.h"
+#include "net/service/server/lead_placement.h"
 #include "net/service/server/lead_reporter.h"
 #include "net/service/server/protection.h"
+#include "net/service/server/request_meters.h"
 #include "net/service/server/session_requests.h"
 #include "net/service/server/setup.h"
 #include "net/service/shell.h"
@@ -38,7 +41,8 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   ~Server() override;
 
   [[nodiscard]] const Node& node() const { return sessions_.node(); }
-  [[nodiscard]] NodeStatus status() const { return shell_.status(); }
+  [[nodiscard]] NodeStatus status() const;
+  [[nodiscard]] detail::ServerMetrics MeasureAt(const NodeStatus& current) const;
   // `complaint` says whether the machine hangs, which clients can ask while it has its own thread.
   void WatchMachineBy(std::function<std::string()> complaint) {
     machine_complaint_ = std::move(complaint);
@@ -90,6 +94,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   Status OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) override;
   bool TakeCall(const Asker& asker, const CallKey& key, std::string_view command,
                 bool is_admin) override {
+    meters_.OnCall(asker, requests_.TimeOfCalls());
     return requests_.TakeCall(asker, key, command, is_admin);
   }
   void OnInquiry(const Asker& asker, const Question& question, bool is_admin);
@@ -127,6 +132,9 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   detail::SessionRequests requests_{sessions_, apply_, ports_, *this};
   paxos::detail::Subscriptions subscriptions_;
   detail::LeadReporter lead_;
+  std::optional<detail::LeadPlacement> placement_;  // on a Host
+  detail::RequestMeters meters_;
+  std::size_t open_sessions_ = 0;  // when the machine was last at rest
   decltype(ServiceOptions::on_members) on_members_;
   std::string response_;  // kept from one to the next, to save allocations
   bool has_told_members_ = false;
@@ -135,13 +143,5 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   detail::History* history_ = nullptr;
   std::optional<detail::DatabaseWatch> database_watch_;
 };
-
-namespace detail {
-// The machine level that the program understands [U1].
-std::uint32_t LevelOf(const ServiceOptions& options, const ServiceMachine& machine);
-// Gives a machine on disk its folder in the data directory, which is made if it is missing. With
-// the `log` of a server, the database may be replaced (DiskState::OpenToServe).
-Status OpenDatabase(ServiceMachine& machine, const std::string& directory, const Log& log = {});
-}  // namespace detail
 
 }  // namespace paxos::service

@@ -87,5 +87,11 @@ TEST_F(LeaderSpreadTest, DoesNotRepeatAFailedAttemptAtOnce) {
   EXPECT_TRUE(spread.Plan(now_ + std::chrono::minutes{1}, ViewOf('a')).contains("0"));
 }
 
+TEST_F(LeaderSpreadTest, CountsAChosenLeaderButMovesAnother) {
+  groups_.assign(2, "ab");
+  EXPECT_EQ(detail::LeaderSpread().Plan(now_, ViewOf('a'), {"0"}),
+            (std::map<std::string, NodeId>{{"1", IdOf('b')}}));
+}
+
 }  // namespace
 }  // namespace paxos::service::spread_test

@@ -113,3 +113,53 @@ tests:
           - {labels: '{alertname="QuorateRequestsFail", job="quorate", instance="a"}', value: 1}
           - {labels: '{alertname="QuorateDiskIsNearlyFull", job="quorate", instance="a"}', value: 1}
           - {labels: '{alertname="QuorateRefusesConnections", job="quorate", instance="a"}', value: 1}
+
+  - name: a healthy host that is drained, and whose groups have each had one election
+    interval: 1m
+    input_series:
+      - {series: 'quorate_groups{job="quorate", instance="a", state="serving"}', values: 100x24 0x5}
+      - {series: 'quorate_groups_changing{job="quorate", instance="a"}', values: 0 2x29}
+      - {series: 'quorate_groups_versions{job="quorate", instance="a"}', values: 0+3x30}
+      - {series: 'quorate_groups{job="quorate", instance="a", state="catching_up"}', values: 0x30}
+      - {series: 'quorate_groups_without_leader{job="quorate", instance="a"}', values: 0x30}
+      - {series: 'quorate_leader_changes_total{job="quorate", instance="a"}', values: 100x19 200x10}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
+
+  - name: the summary of a host in trouble
+    interval: 1m
+    input_series:
+      - {series: 'quorate_groups{job="quorate", instance="a", state="catching_up"}', values: 10x30}
+      - {series: 'quorate_groups_without_leader{job="quorate", instance="a"}', values: 1x30}
+      - {series: 'quorate_groups_without_redundancy{job="quorate", instance="a"}', values: 1x30}
+      - {series: 'quorate_groups_behind{job="quorate", instance="a"}', values: 1x30}
+      - {series: 'quorate_groups_versions{job="quorate", instance="a"}', values: 7x30}
+      - {series: 'quorate_groups_failures_total{job="quorate", instance="a"}', values: 0+1x30}
+      - {series: 'quorate_groups_changing{job="quorate", instance="a"}', values: 1x30}
+      - {series: 'quorate_leader_changes_total{job="quorate", instance="a"}', values: 0+10x30}
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="QuorateHasNoLeader"}', value: 1}
+          - {labels: '{alertname="QuorateHasNoRedundancy"}', value: 1}
+          - {labels: '{alertname="QuorateMemberChangeIsStuck"}', value: 1}
+          - {labels: '{alertname="QuorateServerNeedsRepair"}', value: 1}
+          - {labels: '{alertname="QuorateElectsOften"}', value: 1}
+          - {labels: '{alertname="QuorateFollowerIsBehind"}', value: 1}
+
+  - name: groups that are scraped one by one are not compared with each other
+    interval: 1m
+    input_series:
+      - {series: 'quorate_is_leader{job="quorate", instance="a", group="x"}', values: 1x30}
+      - {series: 'quorate_is_leader{job="quorate", instance="a", group="y"}', values: 0x30}
+      - {series: 'quorate_applied_index{job="quorate", instance="a", group="x"}', values: 900x30}
+      - {series: 'quorate_applied_index{job="quorate", instance="a", group="y"}', values: 5x30}
+      - {series: 'quorate_leader_changes_total{job="quorate", instance="a", group="x"}', values: 1x30}
+      - {series: 'quorate_leader_changes_total{job="quorate", instance="a", group="y"}', values: 0+1x30}
+    promql_expr_test:
+      - expr: 'count by (alertname, group) (ALERTS)'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="QuorateHasNoLeader", group="y"}', value: 1}
+          - {labels: '{alertname="QuorateElectsOften", group="y"}', value: 1}

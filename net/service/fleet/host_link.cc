@@ -1,0 +1,72 @@
+#include "net/service/fleet/host_link.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "net/service/host/directory.h"
+#include "net/service/protocol.h"
+#include "net/tls/wanted_cluster.h"
+
+namespace paxos::service::detail {
+
+HostLink::HostLink(std::string address, std::shared_ptr<const net::Tls> tls, Duration patience)
+    : address_(std::move(address)), tls_(std::move(tls)), patience_(patience) {}
+
+Result<HostInfo> HostLink::Ask(const HostRequest& request) {
+  answer_.reset();
+  if (!connection_.is_connected()) {
+    connection_.Open(
+        address_, {GreetingOf({.role = net::Role::kClient, .cluster = net::detail::kHostCluster}),
+                   {.connection = ClientConnectionOptions(), .tls = tls_}});
+    runtime_.RunUntil([this] { return answer_ || connection_.is_connected(); }, patience_);
+  }
+  if (connection_.Send(FrameType::kClientRequest, 0, request))
+    runtime_.RunUntil([this] { return answer_.has_value(); }, patience_);
+  if (answer_) return *std::move(answer_);
+  connection_.Close();
+  return Status(ErrorCode::kUnavailable, "timed out");
+}
+
+Result<HostInfo> HostLink::Describe() {
+  Result<HostInfo> all = Ask({});
+  for (std::size_t last = all ? all->replicas.size() : 0; last == kReplicasPerPage;) {
+    Result<HostInfo> page = Ask({.body = DescribeHost{all->replicas.back().group}});
+    if (!page) return page;
+    last = page->replicas.size();
+    std::ranges::move(page->replicas, std::back_inserter(all->replicas));
+  }
+  return all;
+}
+
+Status HostLink::OnConnected(net::Connection& /*connection*/, const net::Hello& /*theirs*/) {
+  return Status::Ok();
+}
+
+void HostLink::OnNotConnected(const Status& why) {
+  if (answer_) return;
+  if (why.code() == ErrorCode::kForeign || why.message().ends_with(net::detail::kNoSuchGroupWords))
+    answer_ = Status(ErrorCode::kForeign, "it cannot list its groups");
+  else
+    answer_ =
+        why.code() == ErrorCode::kNotPermitted
+            ? why
+            : Status(ErrorCode::kUnavailable,
+                     why.message().substr(
+                         why.message().starts_with(address_ + ": ") ? address_.size() + 2 : 0));
+}
+
+// The names of groups become names of files.
+Status HostLink::OnFrame(const Frame& frame) {
+  Result<HostResponse> response = Decode<HostResponse>(frame.payload);
+  if (!response) return response.error();
+  for (const ReplicaInfo& replica : response->host.replicas)
+    if (Status named = CheckGroupName(replica.group); !named.ok())
+      return named.Annotate("it lists a group");
+  if (response->code == ErrorCode::kOk)
+    answer_ = std::move(response->host);
+  else
+    answer_ = Status(response->code, response->message);
+  return Status::Ok();
+}
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,131 @@
+#include "net/service/host/launcher.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include "net/service/host/budgets.h"
+#include "net/service/names.h"
+#include "net/service/server/setup.h"
+
+namespace paxos::service::detail {
+namespace {
+
+Status CheckLeftToHost(const ServiceOptions& options) {
+  if (options.forks_for_snapshots) {
+    return {ErrorCode::kInvalidArgument,
+            "a group cannot have forks_for_snapshots, since each fork would pause and copy all "
+            "groups. Make the groups smaller, or keep their state on disk"};
+  }
+  const std::string given =
+      options.directory + options.tls + options.peer_listen + options.client_listen + options.http;
+  if (given.empty() && options.io == nullptr && !options.stops_at_signals) return Status::Ok();
+  return {
+      ErrorCode::kInvalidArgument,
+      "leave directory, tls, peer_listen, client_listen, http, stops_at_signals and io out of its "
+      "ServiceOptions, since the host has them for all groups"};
+}
+
+}  // namespace
+
+Status CheckMayWait() {
+  if (!IsLoopThread()) return Status::Ok();
+  return {ErrorCode::kInvalidArgument,
+          "this call of the host waits, and was made in a callback or in a state machine"};
+}
+
+Result<ServiceOptions> Launcher::Take(const std::string& group, const ServiceOptions& given,
+                                      Use use) const {
+  for (const Status& checked : {CheckMayWait(), CheckGroupName(group), CheckLeftToHost(given)})
+    if (!checked.ok()) return checked.WithoutEffect();
+  HostGroups::CheckRoom check_room;
+  if (use == Use::kServer) check_room = std::bind_front(&HostNetwork::MakeRoomFor, &host_.network);
+  ServiceOptions options = OptionsOf(group, given);
+  auto hosted = host_.groups.Take(
+      group,
+      std::make_unique<HostedGroup>(group, host_.threads, host_.network.PortsFor(options.tls),
+                                    host_.journal.for_groups()),
+      check_room);
+  if (!hosted) return hosted.error().WithoutEffect();
+  options.hosted = *std::move(hosted);
+  if (use == Use::kFiles) return options;
+  if (Status replayed = host_.journal.Replay(group); !replayed.ok())
+    return replayed.WithoutEffect();
+  const Result<Setup> setup = ReadSetup(options.directory);
+  if (!setup || setup->cluster == ClusterIdOf(group)) return options;
+  return Status(ErrorCode::kForeign, options.directory + " belongs to a cluster of another name")
+      .WithoutEffect();
+}
+
+ServiceOptions Launcher::OptionsOf(const std::string& group, ServiceOptions options) const {
+  options.directory = host_.directory.PathOf(group);
+  options.tls = host_.network.TlsFolderOf(group);
+  options.trusts_network = host_.options.trusts_network;
+  options.peer_listen = host_.options.peer_listen;
+  options.client_listen = host_.options.client_listen;
+  options.io = &host_.threads->loops.io();
+  options.log = [log = host_.options.log, group](Severity severity, const std::string& line) {
+    log(severity, group + ": " + line);
+  };
+  FitToBudgets(host_.options, options);
+  options.storage.table_files = &host_.tables;
+  options.tuning.replica.aligns_heartbeats = true;
+  return options;
+}
+
+void Launcher::Note(const std::string& group, const ServerVerdict& verdict) const {
+  const std::string path = host_.directory.PathOf(group);
+  std::error_code error;
+  if (std::filesystem::symlink_status(path, error).type() == std::filesystem::file_type::not_found)
+    return host_.groups.Forget(group);
+  const Setup setup = ReadSetup(path).value_or(Setup{});
+  const auto replaced = std::ranges::find(setup.others, setup.self.replaces, &MemberInfo::node);
+  host_.groups.Note({.group = group,
+                     .node = setup.self.node,
+                     .verdict = verdict,
+                     .replaces = replaced != setup.others.end() ? replaced->name : ""});
+}
+
+// Service::Init reports all other mistakes in `servers`.
+Status Launcher::Init(const ServiceOptions& taken, const std::vector<std::string>& servers) const {
+  for (const std::string& text : servers) {
+    const Result<MemberInfo> server = ParseServer(text);
+    if (server && server->name == host_.self.name && *server != host_.self)
+      return {ErrorCode::kInvalidArgument,
+              "it lists " + text + ", but this host is " + host_.options.self};
+  }
+  const std::string& group = taken.hosted->name();
+  if (Status is_new = host_.directory.CheckNeverDeleted(group); !is_new.ok())
+    return is_new;  // [N1]
+  return Service::Init(taken, {group, host_.self.name, servers});
+}
+
+Joining Launcher::Complete(const ServiceOptions& taken, Joining joining) const {
+  joining.self = host_.options.self;
+  joining.cluster = taken.hosted->name();
+  return joining;
+}
+
+Status Launcher::Delete(const std::string& group) const {
+  const Result<ServiceOptions> taken = Take(group, {}, Use::kFiles);
+  if (Status deleted = taken ? host_.directory.Delete(group) : taken.error(); !deleted.ok())
+    return deleted;
+  host_.journal.Forget(group);
+  host_.groups.Forget(group);
+  return host_.directory.EraseSetAside(group);
+}
+
+// The directory first gets the end of its log from the journal, unless it is beyond that.
+Status Launcher::SetAside(const std::string& group) const {
+  const Result<ServiceOptions> taken = Take(group, {}, Use::kFiles);
+  if (!taken) return taken.error();
+  if (const Status replayed = host_.journal.Replay(group); !replayed.ok())
+    WithoutExceptions(taken->log)(
+        Severity::kWarning, "what is set aside may lack the end of its log: " + replayed.message());
+  if (Status moved = host_.directory.SetAside(group); !moved.ok()) return moved;
+  host_.journal.Forget(group);
+  host_.groups.Forget(group);
+  return Status::Ok();
+}
+
+}  // namespace paxos::service::detail

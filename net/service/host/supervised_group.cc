@@ -1,0 +1,312 @@
+#include "net/service/host/supervised_group.h"
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+#include "net/service/server/admission.h"
+#include "net/service/server/assembly.h"
+#include "net/service/server/watched_machine.h"
+#include "paxos/health.h"
+#include "storage/making.h"
+
+namespace paxos::service::detail {
+namespace {
+
+constexpr Duration kRestartPauseMin = std::chrono::seconds{1};
+constexpr Duration kRestartPauseMax = std::chrono::seconds{16};
+// A group that has run for so long begins again with the shortest pause.
+constexpr Duration kSteadyRun = std::chrono::minutes{1};
+
+thread_local bool calls_factories = false;
+
+Status FinishIfNearlyMade(const ServiceOptions& taken, ServiceMachine& /*machine*/) {
+  if (!storage::detail::IsNearlyMade(taken.directory)) return Status::Ok();
+  const Result<Setup> setup = ReadSetupEvenIfNearlyMade(taken.directory);
+  return setup ? service::MakeDirectory(taken.directory, *setup) : setup.error();
+}
+
+// Its destructor would keep a thread of the supervisor for as long as the machine hangs.
+bool StopsInTime(Service& service) {
+  service.Stop();
+  const Instant end = net::Now() + kRestartPauseMin;
+  while (service.status().role != NodeRole::kFailed) {
+    if (net::Now() > end) return false;
+    std::this_thread::sleep_for(std::chrono::milliseconds{10});
+  }
+  return true;
+}
+
+// It holds nothing that anybody has seen, and the order that began it can be repeated.
+bool IsBarelyBegun(const std::string& directory) {
+  return storage::detail::IsHalfMade(directory) && !storage::detail::IsNearlyMade(directory);
+}
+
+}  // namespace
+
+SupervisedGroup::SupervisedGroup(std::string name, const Launcher& launcher,
+                                 storage::detail::ThreadPool& pool)
+    : name_(std::move(name)),
+      launcher_(launcher),
+      worker_(std::make_shared<storage::Worker>(&pool)) {}
+
+bool SupervisedGroup::IsInFactory() { return calls_factories; }
+
+std::shared_ptr<Service> SupervisedGroup::service() const {
+  const paxos::detail::MutexLock lock(mutex_);
+  return service_;
+}
+
+template <class Argument>
+std::function<void(const Argument&)> SupervisedGroup::Then(
+    void (SupervisedGroup::*step)(const Argument&)) {
+  return [this, step, life = life_, weak = std::weak_ptr(worker_)](const Argument& argument) {
+    if (const auto worker = weak.lock())
+      worker->Do([this, step, life, argument] {
+        if (life == life_) (this->*step)(argument);
+      });
+  };
+}
+
+void SupervisedGroup::Later(Duration pause, void (SupervisedGroup::*step)()) {
+  worker_->DoAfter(std::chrono::ceil<std::chrono::milliseconds>(pause), [this, step, life = life_] {
+    if (life == life_) (this->*step)();
+  });
+}
+
+void SupervisedGroup::Say(Severity severity, const std::string& line) const {
+  WithoutExceptions(host().options.log)(severity,
+                                        name_ + ": " + net::detail::WithoutControls(line));
+}
+
+// ---- starting -------------------------------------------------------------------------------
+
+void SupervisedGroup::Start() {
+  if (service() != nullptr) return;
+  if (IsBarelyBegun(host().directory.PathOf(name_))) {
+    host().groups.Forget(name_);
+    return Say(Severity::kWarning,
+               "its directory is half made: repeat the command that was interrupted");
+  }
+  if (const Status started = Launch(FinishIfNearlyMade); !started.ok()) StartLater(started);
+}
+
+bool SupervisedGroup::HasDirectory() const {
+  return service() != nullptr ||
+         ReadSetupEvenIfNearlyMade(host().directory.PathOf(name_)).has_value();
+}
+
+Status SupervisedGroup::Init(const std::vector<std::string>& servers) {
+  if (HasDirectory())
+    return Status(ErrorCode::kConflict, "this host has it already")
+        .WithReason(ErrorReason::kExists)
+        .WithoutEffect();
+  return Make([&](const ServiceOptions& taken, ServiceMachine& /*machine*/) {
+    return launcher_.Init(taken, servers);
+  });
+}
+
+Status SupervisedGroup::Obey(const FoundReplica& order) {
+  if (!HasDirectory()) return Init(order.servers);
+  return Adopt();
+}
+
+Status SupervisedGroup::Obey(const JoinReplica& order) {
+  if (HasDirectory()) return Adopt();
+  return Make([&](const ServiceOptions& taken, ServiceMachine& machine) {
+    const Joining joining{.servers = order.servers,
+                          .replaces = order.replaces,
+                          .is_read_replica = order.is_read_replica};
+    const Result<Setup> setup =
+        PrepareToJoinWith(taken, launcher_.Complete(taken, joining), machine);
+    return setup ? Status::Ok() : setup.error();
+  });
+}
+
+// Somebody may have put the directory here since the host was opened.
+Status SupervisedGroup::Adopt() {
+  if (host().groups.Describe(name_).value_or(ReplicaInfo{}).node != NodeId{}) return Status::Ok();
+  return Make(FinishIfNearlyMade);
+}
+
+Status SupervisedGroup::Make(const Preparation& make_directory) {
+  Status made = Launch([&](const ServiceOptions& taken, ServiceMachine& machine) {
+    Status status = make_directory(taken, machine);
+    if (!status.ok()) return status;
+    launcher_.Note(name_, VerdictOfMaking());
+    is_parked_ = false;
+    return status;
+  });
+  if (!made.ok()) StartLater(made);
+  return made;
+}
+
+Result<std::unique_ptr<ServiceMachine>> SupervisedGroup::MakeMachine() const try {
+  calls_factories = true;
+  std::unique_ptr<ServiceMachine> machine = host().options.make_machine(name_);
+  if (machine != nullptr) return machine;
+  return Status(ErrorCode::kInvalidArgument, "the host's program has no state machine for it");
+} catch (...) {
+  return StatusOfException();
+}
+
+// The factory is asked first, so that no directory is made for a group that cannot run here.
+Status SupervisedGroup::Launch(const Preparation& prepare) try {
+  if (Status dropped = DropService(); !dropped.ok()) return dropped;
+  ++life_;
+  calls_factories = true;
+  started_ = net::Now();
+  start_time_ = {};
+  ServiceOptions options =
+      host().options.options_of ? host().options.options_of(name_) : ServiceOptions{};
+  options.on_end = [then = Then(&SupervisedGroup::OnEnd),
+                    tell = options.on_end](const Status& why) {
+    then(why);
+    if (tell) tell(why);
+  };
+  const Result<ServiceOptions> taken = launcher_.Take(name_, options, Launcher::Use::kServer);
+  if (!taken) return taken.error();
+  auto machine = MakeMachine();
+  if (!machine) return machine.error();
+  if (Status prepared = prepare(*taken, **machine); !prepared.ok()) return prepared;
+  const Result<Setup> setup = ReadSetup(taken->directory);
+  auto started = setup ? Service::Start(*taken, *std::move(machine)) : setup.error();
+  start_time_ = net::Now() - started_;
+  if (!started) return started.error();
+  self_ = setup->self;
+  paxos::detail::MutexLock lock(mutex_);
+  service_ = *std::move(started);
+  lock.unlock();
+  if (setup->has_joined()) AskToBeAdded();
+  return Status::Ok();
+} catch (...) {
+  return StatusOfException();
+}
+
+// ---- joining --------------------------------------------------------------------------------
+
+// Once the log has this server, whoever leads takes the change to its end.
+void SupervisedGroup::AskToBeAdded() {
+  const std::optional<ReplicaInfo> own = host().groups.Describe(name_);
+  if (own && own->members && MemberWithId(*own->members, self_.node) != nullptr) return;
+  service()->ChangeMembers(AddMember{self_}, Then(&SupervisedGroup::OnAdded));
+}
+
+void SupervisedGroup::OnAdded(const Result<std::string>& outcome) {
+  if (outcome) return Say(Severity::kInfo, *outcome);
+  const Status& why = outcome.error();
+  if (std::exchange(refusal_, why.message()) != why.message())
+    Say(Severity::kWarning, "it has not joined: " + refusal_);
+  if (why.code() == ErrorCode::kInvalidArgument && !why.RetryCanHelp())
+    return service()->AskForMembers(Then(&SupervisedGroup::OnMembersAfterRefusal));
+  Later(kRestartPauseMin, &SupervisedGroup::AskToBeAdded);
+}
+
+// Another server may have taken the place that this one was made for.
+void SupervisedGroup::OnMembersAfterRefusal(const Result<MembersStatus>& members) {
+  if (!members) return Later(kRestartPauseMin, &SupervisedGroup::AskToBeAdded);
+  if (MemberWithId(*members, self_.node) == nullptr) SetAsideOrTryLater();
+}
+
+// ---- ending ---------------------------------------------------------------------------------
+
+void SupervisedGroup::OnEnd(const Status& why) {
+  if (why.code() == ErrorCode::kNotFound) return SetAsideOrTryLater();
+  launcher_.Note(name_, paxos::detail::VerdictOfEnd(why));
+  DropServiceOrTryLater();
+  if (net::Now() - started_ - start_time_ > kSteadyRun) pause_ = {};
+  // [N1] The peers that know better may be down at the next start.
+  is_parked_ = why.ok() || why.code() == ErrorCode::kConflict ||
+               why.code() == ErrorCode::kForeign || why.message().starts_with(kRejectedWords);
+  StartLater(why);
+}
+
+// A long replay that always fails must leave the threads to other groups.
+void SupervisedGroup::StartLater(const Status& why) {
+  if (why.ok() || host().groups.is_stopping())
+    return launcher_.Note(name_, paxos::detail::VerdictOfEnd({}));
+  const std::string step = is_parked_ ? "Remove the cause, and restart the host"
+                                      : "Remove the cause, and the host starts it again";
+  launcher_.Note(name_, {paxos::detail::VerdictOfEnd(why).state, why.message(),
+                         step + ". If its data is lost, use `quoratectl repair`"});
+  if (is_parked_ || !host().groups.Describe(name_)) return;  // without a note it has no directory
+  pause_ = std::clamp(2 * pause_, kRestartPauseMin, kRestartPauseMax);
+  const Duration pause = pause_ + 4 * start_time_;
+  Say(Severity::kError, "it does not run, and is tried again in " +
+                            std::to_string(pause / std::chrono::seconds{1}) +
+                            " s: " + why.message());
+  Later(pause, &SupervisedGroup::Start);
+}
+
+// The last holder destroys a Service, which a callback of the program must not do.
+Status SupervisedGroup::DropService() {
+  paxos::detail::MutexLock lock(mutex_);
+  if (service_ != nullptr) {
+    ++life_;
+    ended_ = std::exchange(service_, nullptr);
+  }
+  lock.unlock();
+  if (ended_ != nullptr && !StopsInTime(*ended_))
+    return {ErrorCode::kUnavailable,
+            "its server does not end: see whether its state machine hangs"};
+  if (ended_.use_count() > 1)
+    return {ErrorCode::kUnavailable, "the program still holds what Host::ServiceOf has returned"};
+  ended_.reset();
+  return Status::Ok();
+}
+
+void SupervisedGroup::DropServiceOrTryLater() {
+  if (!DropService().ok()) Later(kRestartPauseMin, &SupervisedGroup::DropServiceOrTryLater);
+}
+
+Status SupervisedGroup::SetAside() {
+  Status status = DropService();
+  if (status.ok()) status = launcher_.SetAside(name_);
+  if (!status.ok()) return status;
+  ++life_;
+  Say(Severity::kInfo, "its directory is set aside in " + host().options.directory +
+                           "/removed, until `quoratectl erase`");
+  return status;
+}
+
+void SupervisedGroup::SetAsideOrTryLater() {
+  launcher_.Note(name_, paxos::detail::VerdictOfRemoval());
+  const Status status = SetAside();
+  if (status.ok()) return;
+  launcher_.Note(name_,
+                 {ServerState::kRemoved, "its directory cannot be set aside: " + status.message()});
+  Later(kRestartPauseMin, &SupervisedGroup::SetAsideOrTryLater);
+}
+
+Status SupervisedGroup::Obey(const SetReplicaAside& order) {
+  const std::optional<ReplicaInfo> own = host().groups.Describe(name_);
+  if (!own || own->node != order.node) return Status::Ok();
+  if (own->verdict.is_ready)
+    return {ErrorCode::kUnavailable, "its server on this host still serves"};
+  if (order.is_member) {
+    if (!IsBroken(*own)) return {ErrorCode::kUnavailable, "its server on this host has recovered"};
+    // If the program is at fault, the directory may be whole, and a new one would not help.
+    if (const auto machine = MakeMachine(); !machine)
+      return {ErrorCode::kConflict, machine.error().message()};
+  }
+  Status status = SetAside();
+  if (!status.ok()) StartLater(status);
+  return status;
+}
+
+Status SupervisedGroup::Obey(const EraseSetAside& /*order*/) {
+  Status erased = host().directory.EraseSetAside(name_);
+  if (erased.ok()) Say(Severity::kInfo, "what was set aside is erased");
+  return erased;
+}
+
+Status SupervisedGroup::Delete() {
+  if (service() != nullptr)
+    return {ErrorCode::kConflict, "it runs on this host: Stop its Service first"};
+  Status status = DropService();
+  if (status.ok()) status = launcher_.Delete(name_);
+  if (status.ok()) ++life_;
+  return status;
+}
+
+}  // namespace paxos::service::detail

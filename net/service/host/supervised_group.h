@@ -1,0 +1,85 @@
+// One group of a host with a factory, through all its lives:
+//
+//   no directory ── Found, Join ──> runs ── is removed, or is refused as a joiner ──> set aside
+//                                   │  ^
+//                             fails v  │ after a pause that doubles
+//                                  failed
+//
+// All that it has to remember is in the directory, so a host that crashes goes on where it was.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "net/service/host/host_protocol.h"
+#include "net/service/host/launcher.h"
+#include "net/service/server/setup.h"
+
+namespace paxos::service::detail {
+
+class SupervisedGroup {
+ public:
+  // Both must outlive it.
+  SupervisedGroup(std::string name, const Launcher& launcher, storage::detail::ThreadPool& pool);
+  ~SupervisedGroup() { worker_->Join(); }
+  SupervisedGroup(const SupervisedGroup&) = delete;
+  SupervisedGroup& operator=(const SupervisedGroup&) = delete;
+
+  // ---- from any thread
+  [[nodiscard]] storage::Worker& worker() { return *worker_; }
+  // Whether this is a thread that calls factories.
+  static bool IsInFactory();
+  // Null while it does not run.
+  [[nodiscard]] std::shared_ptr<Service> service() const;
+
+  // ---- on its worker
+  void Start();
+  Status Init(const std::vector<std::string>& servers);
+  Status Delete();
+  Status Obey(const FoundReplica& order);
+  Status Obey(const JoinReplica& order);
+  Status Obey(const SetReplicaAside& order);
+  Status Obey(const EraseSetAside& order);
+
+ private:
+  using Preparation = std::function<Status(const ServiceOptions& taken, ServiceMachine& machine)>;
+
+  [[nodiscard]] const Launcher::Parts& host() const { return launcher_.host(); }
+  [[nodiscard]] bool HasDirectory() const;
+  [[nodiscard]] Result<std::unique_ptr<ServiceMachine>> MakeMachine() const;
+  Status Adopt();
+  Status Make(const Preparation& make_directory);
+  Status Launch(const Preparation& prepare);
+  // A callback for the Service. It goes on in the worker, unless that Service has ended by then.
+  template <class Argument>
+  std::function<void(const Argument&)> Then(void (SupervisedGroup::*step)(const Argument&));
+  void AskToBeAdded();
+  void OnAdded(const Result<std::string>& outcome);
+  void OnMembersAfterRefusal(const Result<MembersStatus>& members);
+  void OnEnd(const Status& why);
+  void StartLater(const Status& why);
+  void DropServiceOrTryLater();
+  Status DropService();
+  Status SetAside();
+  void SetAsideOrTryLater();
+  void Later(Duration pause, void (SupervisedGroup::*step)());
+  void Say(Severity severity, const std::string& line) const;
+
+  const std::string name_;
+  const Launcher& launcher_;
+  // Callbacks hold it weakly, since the program may keep a Service beyond its host.
+  const std::shared_ptr<storage::Worker> worker_;
+  std::uint64_t life_ = 0;  // grows when what was planned no longer applies
+  MemberInfo self_;
+  Instant started_{};
+  Duration start_time_{};  // that the last start took
+  Duration pause_{};
+  bool is_parked_ = false;          // this directory is not started again
+  std::string refusal_;             // the last of this joiner
+  std::shared_ptr<Service> ended_;  // until the program has let go of it
+  mutable paxos::detail::Mutex mutex_;
+  std::shared_ptr<Service> service_ PAXOS_GUARDED_BY(mutex_);
+};
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,32 @@
+// What the parts of a Server are given, as it follows from its ServiceOptions and its Setup.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "net/service/options.h"
+#include "net/service/server/setup.h"
+#include "net/service/shell.h"
+#include "paxos/session/service_machine.h"
+
+namespace paxos::service::detail {
+
+// How the reason begins for which a server ends that its peers have rejected.
+inline constexpr const char* kRejectedWords = "the other servers refuse this one: ";
+
+SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup& setup,
+                                      const ServiceMachine& machine);
+ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
+                            std::shared_ptr<net::Tls> tls,
+                            const std::function<void(const Status&)>& on_end);
+// Logs it if `members` have other addresses of the server than those at which it listens.
+void WarnIfLeftBehind(const ServiceOptions& options, const MemberInfo& self,
+                      const Configuration& members);
+
+// The machine level that the program understands [U1].
+std::uint32_t LevelOf(const ServiceOptions& options, const ServiceMachine& machine);
+// Gives a machine on disk its folder in the data directory, which is made if it is missing. With
+// the `log` of a server, the database may be replaced (DiskState::OpenToServe).
+Status OpenDatabase(ServiceMachine& machine, const std::string& directory, const Log& log = {});
+
+}  // namespace paxos::service::detail
