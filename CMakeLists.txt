@@ -103,9 +103,13 @@ function(quorate_library folder)
     FILE_SET moved_headers DESTINATION ${headers_folder} COMPONENT devel)
 endfunction()
 
-# quorate_program(<name> LINK <target>...): <name>.cc of the current folder, or all that is in <name>/.
+# quorate_program(<name> [LAYER <layer>] LINK <target>...): <name>.cc of the current folder, or all that is in <name>/.
+# The layer is that of quorate_precompile.
 function(quorate_program name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "LINK")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "LAYER" "LINK")
+  if(NOT arg_LAYER)
+    set(arg_LAYER lockservice)
+  endif()
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${name}/*.cc)
   if(NOT sources)
     set(sources ${name}.cc)
@@ -115,7 +119,7 @@ function(quorate_program name)
   target_compile_options(${name} PRIVATE ${QUORATE_TEST_OPTIONS})
   target_link_libraries(${name} PRIVATE ${arg_LINK})
   quorate_in_pieces(${name})
-  quorate_precompile(${name} lockservice)
+  quorate_precompile(${name} ${arg_LAYER})
 endfunction()
 
 # quorate_link_first(<program> <library>...): of an inline function, the linker keeps the first copy that it
@@ -130,7 +134,7 @@ endfunction()
 # What `./dev demo` needs.
 add_custom_target(quorate_programs)
 
-if(QUORATE_PROGRAMS OR QUORATE_TESTS)
+if(builds_quoratectl OR QUORATE_TESTS)
   add_subdirectory(cli)
 endif()
 foreach(component IN LISTS components)

@@ -23,3 +23,8 @@ function(quorate_install_program program component)
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${program}.bash RENAME ${program}
     DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/bash-completion/completions COMPONENT ${component})
 endfunction()
+
+if(builds_quoratectl)
+  quorate_program(quoratectl LAYER paxos LINK quorate_cli quorate_version)
+  quorate_install_program(quoratectl quoratectl)
+endif()

@@ -43,6 +43,11 @@ void Options::Add(std::string_view names, std::string help, Reader reader) {
                       .reader = std::move(reader)});
 }
 
+void Options::AddRequired(std::string_view names, std::string help, Reader reader) {
+  Add(names, std::move(help), std::move(reader));
+  options_.back().is_required = true;
+}
+
 void Options::AddFlag(std::string_view names, std::string help, std::function<void()> set) {
   options_.push_back({.names = SplitAtCommas(names),
                       .help = std::move(help),

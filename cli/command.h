@@ -34,6 +34,7 @@ struct Option {
   const char* variable = nullptr;  // must be given, or be in this variable of the environment
   Reader reader{};                 // of a flag: gets ""
   const char* unless = nullptr;    // with this option, `variable` is neither needed nor read
+  bool is_required = false;
 };
 
 // Options, of the program itself or of one of its commands. What they say is kept where the readers
@@ -42,6 +43,7 @@ class Options {
  public:
   // `names` are separated by commas: "-w,--wait". Of several, the last counts.
   void Add(std::string_view names, std::string help, Reader reader);
+  void AddRequired(std::string_view names, std::string help, Reader reader);
   void AddFlag(std::string_view names, std::string help, std::function<void()> set);
   // From the environment unless given, but from one of them. See Option::unless.
   void AddIdentifier(std::string_view name, const char* variable, std::string help, Reader reader,

@@ -231,6 +231,8 @@ Status Line::ReadOptions() const {
   }
   if (command_ == nullptr) return first;
   for (const Option& option : command_->options().all()) {
+    if (option.is_required && !Has(option.names.front()))
+      note(BadWord(option.names.front() + " is missing; say " + command_->Usage()));
     bool is_waived = false;
     std::istringstream waivers(option.unless == nullptr ? "" : option.unless);
     for (std::string each; std::getline(waivers, each, ',');) is_waived |= Has(each);

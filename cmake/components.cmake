@@ -31,7 +31,7 @@ list(REMOVE_ITEM components ${left_out} "")
 # Programs and tests are for those who build this project itself. Where the libraries that they need are
 # left out, they are OFF; they come back with these libraries, since the cache keeps what was chosen.
 include(CMakeDependentOption)
-cmake_dependent_option(QUORATE_PROGRAMS "Build lockd, lockctl, paxsim and the benchmarks"
+cmake_dependent_option(QUORATE_PROGRAMS "Build lockd, lockctl, quoratectl, paxsim and the benchmarks"
   ${PROJECT_IS_TOP_LEVEL} "lockservice IN_LIST components" OFF)
 cmake_dependent_option(QUORATE_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL} "NOT left_out" OFF)
 
@@ -65,4 +65,16 @@ if(QUORATE_PROGRAMS OR QUORATE_TESTS OR "sim" IN_LIST components)
 endif()
 if(QUORATE_PROGRAMS OR QUORATE_TESTS)
   find_package(spdlog REQUIRED)
+endif()
+
+# quoratectl needs only the service and Boost.JSON, so it also comes without the lock service.
+set(builds_quoratectl ${QUORATE_PROGRAMS})
+if(PROJECT_IS_TOP_LEVEL AND "service" IN_LIST components AND NOT "lockservice" IN_LIST components AND
+   (NOT DEFINED CACHE{QUORATE_PROGRAMS} OR "$CACHE{QUORATE_PROGRAMS}"))
+  find_package(boost_json ${Boost_VERSION} EXACT CONFIG QUIET HINTS ${Boost_DIR}/..)
+  if(TARGET Boost::json)
+    set(builds_quoratectl ON)
+  else()
+    message(STATUS "quoratectl is not built, since Boost.JSON is missing")
+  endif()
 endif()

@@ -1,5 +1,5 @@
 # What is installed beside libraries, headers and programs, and the Debian packages that `cpack` makes of
-# it all. Parts of an installation (`cmake --install BUILD --component PART`): devel, lockd.
+# it all. Parts of an installation (`cmake --install BUILD --component PART`): devel, lockd, quoratectl.
 
 # ---- for CMake and for pkg-config ----------------------------------------------------------------
 
@@ -91,6 +91,9 @@ string(CONFIGURE [==[
   endif()
 ]==] install_reference @ONLY)
 install(CODE "${install_reference}" COMPONENT devel)
+if(builds_quoratectl)
+  install(FILES LICENSE DESTINATION ${doc_folder}/quoratectl RENAME copyright COMPONENT quoratectl)
+endif()
 if(QUORATE_PROGRAMS)
   list(FILTER manual EXCLUDE REGEX "^deploy/")  # all of it follows, with the rights of its scripts
   quorate_install_manual(${doc_folder}/quorate-lockd lockd ${manual})
@@ -109,6 +112,9 @@ set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENTS_ALL devel)
 if(QUORATE_PROGRAMS)
   list(APPEND CPACK_COMPONENTS_ALL lockd)
+endif()
+if(builds_quoratectl)
+  list(APPEND CPACK_COMPONENTS_ALL quoratectl)
 endif()
 set(CPACK_PACKAGE_CONTACT "The authors of Quorate <authors@quorate.invalid>")
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
@@ -135,6 +141,7 @@ if(Boost_FOUND)
 endif()
 list(JOIN needs ", " CPACK_DEBIAN_DEVEL_PACKAGE_DEPENDS)
 set(CPACK_DEBIAN_DEVEL_PACKAGE_NAME libquorate-dev)
+set(CPACK_DEBIAN_DEVEL_PACKAGE_RECOMMENDS quoratectl)
 set(CPACK_DEBIAN_DEVEL_PACKAGE_SECTION libdevel)
 set(CPACK_COMPONENT_DEVEL_DESCRIPTION "Multi-Paxos library: headers and static libraries
 A replicated log, exactly-once commands and linearizable reads for a C++20 program, and a simulator that
@@ -146,4 +153,10 @@ set(CPACK_DEBIAN_LOCKD_PACKAGE_SHLIBDEPS ON)
 set(CPACK_COMPONENT_LOCKD_DESCRIPTION "Lock service on several machines
 The server lockd and the command lockctl: locks with queues, leases and fencing tokens that survive the
 loss of a minority of the servers. paxsim, which simulates them, is here too.")
+
+set(CPACK_DEBIAN_QUORATECTL_PACKAGE_NAME quoratectl)
+set(CPACK_DEBIAN_QUORATECTL_PACKAGE_SECTION admin)
+set(CPACK_DEBIAN_QUORATECTL_PACKAGE_SHLIBDEPS ON)
+set(CPACK_COMPONENT_QUORATECTL_DESCRIPTION "Command line for programs that embed Quorate
+Shows, creates, moves, verifies and backs up their groups, and issues their certificates.")
 include(CPack)

@@ -290,6 +290,7 @@ if(QUORATE_PROGRAMS)
     --tls --seconds 90 --seed 2 --dir ${CMAKE_CURRENT_BINARY_DIR})
   hosts_test(RealHostsTest.ALargeSnapshotCausesNoElectionInOtherGroups hosts/snapshot_test
     --dir ${CMAKE_CURRENT_BINARY_DIR})
+  hosts_test(RealHostsTest.PrometheusScrapesThemAndRaisesAlerts hosts/monitoring_test)
   hosts_test(DamageTest.NoGroupOnAJournalIsSilentlyWrong storage/damage_campaign --journal --trials 60)
 
   # SQLite of Debian 12, of Ubuntu 24.04, and the newest.
@@ -398,6 +399,16 @@ add_dependencies(quorate_tests shards)
 add_test(NAME EmbedTest.AShardMovesToAFourthHostUnderLoad
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/shards_test $<TARGET_FILE:shards>)
 set_tests_properties(EmbedTest.AShardMovesToAFourthHostUnderLoad PROPERTIES LABELS process)
+if(QUORATE_PROGRAMS)
+  add_dependencies(quorate_tests quoratectl)
+  add_test(NAME EmbedTest.X1_TheStoreOfTheManualGrowsAndShrinksUnderLoad
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/groups_page_test $<TARGET_FILE:shards> $<TARGET_FILE:quoratectl>)
+  set_tests_properties(EmbedTest.X1_TheStoreOfTheManualGrowsAndShrinksUnderLoad PROPERTIES
+    LABELS process TIMEOUT 1200 RUN_SERIAL ON)
+  add_test(NAME EmbedTest.QuoratectlHasTheHabitsOfLockctl COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/quoratectl_test
+    $<TARGET_FILE:quoratectl> $<TARGET_FILE:store> $<TARGET_FILE:shards>)
+  set_tests_properties(EmbedTest.QuoratectlHasTheHabitsOfLockctl PROPERTIES LABELS process)
+endif()
 
 # A node without sessions, in the tree and, as a project of its own, against an installation.
 add_executable(embed embed/embed.cc)

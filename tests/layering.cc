@@ -51,7 +51,7 @@ const std::vector<Part>& Parts() {
       {"net", Files({"net/.*"}),
        std::regex("\"(paxos|net(?!/service))/.*|<(boost|fmt)/.*|" + kPosix + "|" + kStd)},
       {"cli", Files({"cli/.*"}),
-       std::regex("\"(paxos|net|cli)/.*|<boost/json/.*|" + kPosix + "|" + kStd)},
+       std::regex("\"(paxos|net|cli)/.*|<boost/(json|algorithm)/.*|" + kPosix + "|" + kStd)},
       {"the pure part of lockservice", PureLockService(),
        std::regex("\"(paxos|lockservice)/.*|<fmt/.*|" + kStd)},
       {"the scripts of the Redis door",

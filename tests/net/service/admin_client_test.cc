@@ -1,5 +1,6 @@
 #include <fstream>
 
+#include "net/service/admin.h"
 #include "net/service/names.h"
 #include "tests/net/service/fleet.h"
 
@@ -127,11 +128,11 @@ TEST_F(AdminClientTest, M2_AReadReplicaStaysOne) {
 
 TEST_F(AdminClientTest, ListsAllGroupsOfAHostWithoutAFactory) {
   host_options_.make_machine = nullptr;
-  for (std::size_t i = 0; i < 2 * detail::kReplicasPerPage; ++i)
+  for (std::size_t i = 0; i < 3 * detail::kReplicasPerPage; ++i)
     std::filesystem::create_directories(folder_ / ("host-a/groups/g" + std::to_string(i)));
   EXPECT_FALSE(StartGroup('a', "g0").ok());
   const Survey survey = *Admin()->TakeSurvey();
-  EXPECT_EQ(survey.groups.size(), 2 * detail::kReplicasPerPage);
+  EXPECT_EQ(survey.groups.size(), 3 * detail::kReplicasPerPage);
   EXPECT_EQ(survey.hosts.at(0).ReplicaOf("g0")->verdict.state, ServerState::kFailed);
   EXPECT_TRUE(HostOf('a').verdicts().empty());
   EXPECT_TRUE(Says(MessageOf(Tell('a', {"g0", detail::SetReplicaAside{}})), "no factory"));
@@ -224,6 +225,35 @@ TEST_F(AdminClientTest, ARepairLeavesTheDirectoryAloneIfTheProgramIsAtFault) {
   ASSERT_TRUE(Becomes('c', "one", ServerState::kFailed));
   EXPECT_TRUE(Says(MessageOf(Admin()->Repair("c")), "out of tallies"));
   EXPECT_FALSE(Has("host-c/removed"));
+}
+
+TEST_F(AdminClientTest, ErasesNothingOfAGroupWhoseMinorityAnswers) {
+  Create({"one"}, "abc");
+  ASSERT_TRUE(Eventually([&] { return Admin()->Remove("one", "c").has_value(); }));
+  ASSERT_TRUE(lines_.Await("is set aside"));
+  StopHost('b');
+  EXPECT_TRUE(IsRefusedFor("its data is kept", [](auto& admin) { return admin.Erase("c"); }));
+}
+
+TEST_F(AdminClientTest, C4_ADifferingVoterIsNotStoppedWhileTheMajorityNeedsIt) {
+  for (const char host : {'a', 'b', 'd'}) HostOf(host);
+  const auto sound = std::exchange(host_options_.make_machine, [](const std::string& /*group*/) {
+    auto wrong = std::make_unique<Tally>();
+    wrong->sum = 7;
+    return wrong;
+  });
+  Create({"one"}, "abcd");
+  ASSERT_TRUE(Eventually([&] {
+    return Verify(ClientFor("one")) &&
+           HostOf('c').verdicts()["one"].state == ServerState::kDiffering;
+  }));
+  StopHost('b');
+  EXPECT_TRUE(
+      IsRefusedFor("would lose its majority", [](auto& admin) { return admin.Repair("c"); }));
+  EXPECT_FALSE(Has("host-c/removed"));
+  host_options_.make_machine = sound;
+  HostOf('b');
+  EXPECT_EQ(MessageOf(Admin()->Repair("c")), "no error");
 }
 
 }  // namespace

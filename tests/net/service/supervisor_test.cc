@@ -59,6 +59,7 @@ TEST_F(SupervisorTest, ShowsAGroupThatCannotStartUntilItCan) {
   EXPECT_TRUE(Says(HostOf('a').metrics(), R"(quorate_verdict{group="one",state="failed"} 1)"));
   EXPECT_TRUE(
       Says(Admin()->TakeSurvey()->hosts.at(0).replicas.at(0).verdict.reason, "out of tallies"));
+  EXPECT_TRUE(lines_.Await("is tried again in 2 s"));
   factory_throws_ = false;
   EXPECT_EQ(Count("one"), "1");
 }

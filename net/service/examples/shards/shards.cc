@@ -1,7 +1,7 @@
-// A store of counters in 12 shards: its hosts and its client. docs/embed/groups.md explains it.
+// A store of counters in shards: its hosts and its client. docs/embed/groups.md explains it.
 #include <iostream>
-#include <map>
 
+#include "net/service/admin_client.h"
 #include "net/service/groups_client.h"
 #include "net/service/host.h"
 #include "net/service/typed_client.h"
@@ -9,7 +9,6 @@
 
 using namespace paxos;
 using namespace paxos::service;
-using Words = std::vector<std::string>;
 
 struct Counters {
   using Call = std::string;  // a key, whose counter grows by one
@@ -20,62 +19,41 @@ struct Counters {
   void serialize(auto& archive, unsigned /*version*/) { archive& values; }
 };
 
-constexpr unsigned kShards = 12;
-std::string Shard(unsigned number) { return "shard-" + std::to_string(number % kShards); }
-void Must(const Status& status) {
-  if (!status.ok()) throw std::runtime_error(status.message());
-}
+std::string Env(const char* name) { return std::getenv(name) != nullptr ? std::getenv(name) : ""; }
 auto Must(auto result) {
-  if (!result) Must(result.error());
+  if (!result) throw std::runtime_error(result.error().message());
   return *std::move(result);
 }
 
-void Init(const Words& w) {
-  const auto host = Must(Host::Open({.directory = w[1], .self = w[2]}));
-  for (unsigned i = 0; i < kShards; ++i) Must(host->Init(Shard(i), {w.begin() + 3, w.end()}));
-}
-
-void Run(const Words& w) {
-  const auto host = Must(
-      Host::Open({.directory = w[1], .self = w[2], .stops_at_signals = true, .has_journal = true}));
-  const auto machine = [] { return std::make_unique<Typed<Counters>>(); };
-  const std::string joined = w.size() > 3 ? w[3] : "";
-  std::map<std::string, std::unique_ptr<Service>> shards;
-  const auto keep = [&](const std::string& name, Result<std::unique_ptr<Service>> shard) {
-    if (!shard) return LogToStderr(Severity::kError, shard.error().message());  // the others go on
-    shards[name] = *std::move(shard);
-  };
-  for (const std::string& name : Must(host->ListGroups()))
-    if (name != joined) keep(name, host->Start(name, machine()));
-  if (!joined.empty())
-    keep(joined, host->Join(joined, {.servers = w[4], .replaces = w[5]}, machine()));
-  if (shards.empty()) throw std::runtime_error("no shard runs in " + w[1]);
-  Must(host->Wait());
-  for (auto& [name, shard] : shards) {
-    const bool was_removed = shard->Wait().code() == ErrorCode::kNotFound;
-    shard.reset();
-    if (was_removed) Must(host->Delete(name));
-  }
-}
-
-void Use(const Words& w) {
-  unsigned hash = 0;  // the same in every program, which std::hash is not
-  for (const char byte : w[2]) hash = 31 * hash + static_cast<unsigned char>(byte);
-  const auto groups = Must(GroupsClient::Make({.servers = w[1]}));
-  const TypedClient<Counters> counters(*Must(groups->Of(Shard(hash))));
-  for (long n = w[0] == "add" ? std::stol(w[3]) : 0; n > 0; --n) Must(counters.Call(w[2]).get());
-  std::cout << Must(counters.Ask(w[2]).get()) << " in " << Shard(hash) << "\n";
-}
-
 int main(int argc, char** argv) try {
-  const Words w(argv + 1, argv + argc);
+  const std::vector<std::string> w(argv + 1, argv + argc);
+  const auto shards = Env("SHARDS").empty() ? 12 : std::max(std::stoul(Env("SHARDS")), 1UL);
+  const auto shard = [&](unsigned number) { return "shard-" + std::to_string(number % shards); };
   const auto is = [&](const char* name, std::size_t n) { return w.size() == n && w[0] == name; };
-  if (w.size() > 3 && w[0] == "init") return Init(w), 0;
-  if (is("run", 3) || is("run", 6)) return Run(w), 0;
-  if (is("add", 4) || is("get", 3)) return Use(w), 0;
-  std::cout << "usage: shards init DIR HOST FOUNDER... | run DIR HOST [SHARD TO REPLACED]\n"
-               "            | add TO KEY TIMES | get TO KEY\n";
-  return is("--help", 1) ? 0 : 64;
+  if (const bool runs = is("run", 3) || is("run", 6); runs || (w.size() > 3 && w[0] == "init")) {
+    HostOptions options{.directory = w[1], .self = w[2], .tls = Env("TLS"), .http = Env("HTTP")};
+    options.stops_at_signals = options.has_journal = true;
+    if (runs) options.make_machine = [](auto&) { return std::make_unique<Typed<Counters>>(); };
+    const auto host = Must(Host::Open(options));
+    if (is("run", 6))  // as quoratectl move, without TLS
+      Must(Must(AdminClient::Make({w[4] + w[2].substr(w[2].find(','))}))
+               ->Move({w[3], w[5], w[2].substr(0, w[2].find('='))}));
+    Status status = runs ? host->Wait() : Status::Ok();
+    for (unsigned i = 0; !runs && status.ok() && i < shards; ++i)  // as quoratectl create
+      status = host->Init(shard(i), {w.begin() + 3, w.end()});
+    if (!status.ok()) throw std::runtime_error(status.message());
+  } else if (is("add", 4) || is("get", 3)) {
+    unsigned hash = 0;  // the same in every program, which std::hash is not
+    for (const char byte : w[2]) hash = 31 * hash + static_cast<unsigned char>(byte);
+    const auto groups = Must(GroupsClient::Make({.servers = w[1], .tls = Env("TLS")}));
+    const TypedClient<Counters> counters(*Must(groups->Of(shard(hash))));
+    for (long n = w[0] == "add" ? std::stol(w[3]) : 0; n > 0; --n) Must(counters.Call(w[2]).get());
+    std::cout << Must(counters.Ask(w[2]).get()) << " in " << shard(hash) << "\n";
+  } else {
+    std::cout << "usage: [SHARDS=12] [TLS=DIR] [HTTP=ADDRESS] shards run DIR HOST [SHARD TO FROM]\n"
+                 "         | init DIR HOST FOUNDER... | add TO KEY TIMES | get TO KEY\n";
+    return is("--help", 1) ? 0 : 64;
+  }
 } catch (const std::exception& error) {
   std::cerr << "shards: " << error.what() << "\n";
   return 1;

@@ -1,0 +1,253 @@
+// The commands that change where groups and their leaders are.
+#include <memory>
+
+#include "cli/quoratectl/quoratectl.h"
+
+namespace paxos::cli {
+namespace {
+
+constexpr const char* kChangeCodes =
+    R"(0 done; 1 refused; 66 no such group, host or member; 69 no server answers; 77 no permission;
+75 a host or a majority is missing, or would be: run it again later; 78 wrong name, or no factory)";
+
+constexpr CommandHelp kCreateHelp = {
+    .name = "create",
+    .summary = "Found groups",
+    .usage = "GROUP... [--on HOST,...] [--replicas N]",
+    .text =
+        R"(Founds each group on the hosts that have the fewest replicas, and waits until it serves. A group
+that exists stays where it is. Give the addresses of all hosts, so that no existing group is
+overlooked.)",
+    .examples = R"(quoratectl create shard-{0..99}
+quoratectl create meta --on a,b,c,d,e --replicas 5)",
+    .exit_codes = kChangeCodes,
+};
+
+constexpr CommandHelp kAbandonHelp = {
+    .name = "abandon",
+    .summary = "Give up a group that will not serve again",
+    .usage = "GROUP [--lost]",
+    .text =
+        R"(A new group waits for all its founders. If one is gone for good, this sets the other replicas
+aside. A group that may have served takes --lost, and must have no majority. The name cannot be
+used again.)",
+    .examples = "quoratectl abandon shard-7",
+    .exit_codes = kChangeCodes,
+};
+
+constexpr CommandHelp kHandoverHelp = {
+    .name = "handover",
+    .summary = "Make a member the leader",
+    .usage = "[GROUP] --to MEMBER",
+    .text =
+        R"(The member must keep up. A host then leaves this leader alone for an hour, and moves others to
+spread the leaders.)",
+    .examples = R"(quoratectl handover shard-7 --to b)",
+    .exit_codes = kChangeCodes,
+};
+
+constexpr CommandHelp kMoveHelp = {
+    .name = "move",
+    .summary = "Move one replica to another host",
+    .usage = "GROUP --from HOST --to HOST",
+    .text =
+        R"(The new replica catches up, and then takes the place of the old one, whose host may be dead. The
+old directory is set aside. With the same host twice, this repairs the replica.)",
+    .examples = R"(quoratectl move shard-7 --from c --to d)",
+    .exit_codes = kChangeCodes,
+};
+
+constexpr CommandHelp kAddHelp = {
+    .name = "add",
+    .summary = "Give a group one more replica",
+    .usage = "GROUP --to HOST",
+    .text = R"(The new replica catches up before it votes.)",
+    .examples = R"(quoratectl add shard-7 --to d)",
+    .exit_codes = kChangeCodes,
+};
+
+constexpr CommandHelp kRemoveHelp = {
+    .name = "remove",
+    .summary = "Take a member out of a group",
+    .usage = "[GROUP] --from MEMBER",
+    .text =
+        R"(The group shrinks. It is refused unless a majority of the rest is up. For a member that is still
+joining, this takes the join back.)",
+    .examples = R"(quoratectl remove shard-7 --from d)",
+    .exit_codes = kChangeCodes,
+};
+
+constexpr CommandHelp kBalanceHelp = {
+    .name = "balance",
+    .summary = "Move replicas until the hosts have equally many",
+    .usage = "[--on HOST,...]",
+    .text =
+        R"(Run it after starting new hosts, with their addresses among the endpoints. It counts replicas,
+and knows nothing of their load or of racks. A drained host gets none, unless --on names it.)",
+    .examples = R"(quoratectl balance)",
+    .exit_codes = kChangeCodes,
+};
+
+constexpr CommandHelp kDrainHelp = {
+    .name = "drain",
+    .summary = "Move all replicas off a host",
+    .usage = "HOST [--to HOST,...]",
+    .text =
+        R"(Each replica goes to the host that has the fewest, so no group shrinks. The host may be dead.
+When this has ended with 0, the host can be switched off for good.)",
+    .examples = R"(quoratectl drain c)",
+    .exit_codes = kChangeCodes,
+};
+
+constexpr CommandHelp kReplaceHelp = {
+    .name = "replace",
+    .summary = "Move all replicas of a host to one new host",
+    .usage = "HOST --by HOST",
+    .text =
+        R"(Start the new host with a name and a certificate of its own, and add its address to the
+endpoints. The old host may be dead. If the new machine has the old name, use repair.)",
+    .examples = R"(quoratectl replace b --by f)",
+    .exit_codes = kChangeCodes,
+};
+
+constexpr CommandHelp kRepairHelp = {
+    .name = "repair",
+    .summary = "Bring back a host that has lost data or has new addresses",
+    .usage = "HOST",
+    .text =
+        R"(Each replica of this running host that is missing, has failed, has forked or differs joins anew,
+if its group has a majority without it. Its old directory is set aside, as is that of a group
+which no longer lists the host. If the host has new addresses, its groups are told.)",
+    .examples = R"(quoratectl repair c)",
+    .exit_codes = kChangeCodes,
+};
+
+constexpr CommandHelp kEraseHelp = {
+    .name = "erase",
+    .summary = "Erase the directories that a host has set aside",
+    .usage = "HOST",
+    .text =
+        R"(This is the only command that erases data. It touches no replica that is in use, and keeps the
+directories of a group that has no majority.)",
+    .examples = R"(quoratectl erase c)",
+    .exit_codes = kChangeCodes,
+};
+
+int PrintSentence(const Words& words, const Result<std::string>& sentence) {
+  if (!sentence) return FailWith(sentence.error());
+  return Print(words, boost::json::object{{"outcome", AsUtf8(*sentence)}},
+               WithoutControls(*sentence) + "\n");
+}
+
+int PrintGroups(const Words& words, const std::string& verb,
+                const Result<AdminClient::Names>& groups) {
+  if (!groups) return FailWith(groups.error());
+  return Print(words,
+               boost::json::object{{verb, boost::json::array(groups->begin(), groups->end())}},
+               groups->empty() ? "nothing was left to do\n"
+                               : verb + (verb == "erased" ? " the old directories of " : " ") +
+                                     Counted(groups->size(), "group") + "\n");
+}
+
+int PrintMoves(const Words& words, const std::string& verb,
+               const Result<AdminClient::Moves>& moves) {
+  if (!moves) return FailWith(moves.error());
+  boost::json::array all;
+  for (const service::ReplicaMove& move : *moves)
+    all.push_back(boost::json::object{
+        {"group", move.group}, {"from", AsUtf8(move.from)}, {"to", AsUtf8(move.to)}});
+  return Print(words, boost::json::object{{"moves", all}},
+               moves->empty() ? "nothing was left to do\n"
+                              : verb + " " + Counted(moves->size(), "replica") + "\n");
+}
+
+void AddFoundingCommands(AdminCommands& commands, Words& words) {
+  const auto replicas = std::make_shared<std::uint32_t>(3);
+  AdminCommand& create = AddCommand(commands, kCreateHelp, [&words, replicas](AdminClient& admin) {
+    return PrintGroups(words, "created", admin.Create(words.groups, {words.hosts, *replicas}));
+  });
+  create.AddOperand("GROUP", "Up to 200 letters, digits and . _ - +", NamesInto(words.groups));
+  create.RepeatsLastOperand();
+  create.options().Add("--on", "The hosts to choose from (default: all that are not drained)",
+                       NamesInto(words.hosts));
+  create.options().Add("--replicas", "Voters of each group (default 3)",
+                       CountInto(*replicas, kVotersMax));
+
+  AdminCommand& abandon = AddCommand(commands, kAbandonHelp, [&](AdminClient& admin) {
+    return PrintGroups(words, "abandoned", admin.Abandon(words.group, words.loss));
+  });
+  abandon.options().AddFlag("--lost",
+                            "Its majority is gone for good, and its data is restored or not needed",
+                            [&words] { words.loss = AdminClient::Loss::kMajority; });
+  abandon.AddOperand("GROUP", "The group", NameInto(words.group));
+}
+
+void AddGroupCommands(AdminCommands& commands, Words& words) {
+  constexpr const char* kOptionalGroup = "Not needed for a cluster of lone services";
+  AdminCommand& handover = AddCommand(commands, kHandoverHelp, [&](AdminClient& admin) {
+    return PrintSentence(words, admin.HandOver(words.group, words.to));
+  });
+  handover.AddOptionalOperand("GROUP", kOptionalGroup, NameInto(words.group));
+  handover.options().AddRequired("--to", "The new leader", NameInto(words.to));
+
+  const auto add_move = [&](const CommandHelp& help, const char* verb) -> AdminCommand& {
+    AdminCommand& command = AddCommand(commands, help, [&words, verb](AdminClient& admin) {
+      return PrintMoves(words, verb,
+                        admin.Move({words.group, words.from, words.to, words.adds_read_replica}));
+    });
+    command.AddOperand("GROUP", "The group", NameInto(words.group));
+    command.options().AddRequired("--to", "The host that gets the replica", NameInto(words.to));
+    return command;
+  };
+  add_move(kMoveHelp, "moved")
+      .options()
+      .AddRequired("--from", "The host that has it", NameInto(words.from));
+  add_move(kAddHelp, "added")
+      .options()
+      .AddFlag("--read-replica", "It serves reads, and does not vote",
+               [&words] { words.adds_read_replica = true; });
+
+  AdminCommand& remove = AddCommand(commands, kRemoveHelp, [&](AdminClient& admin) {
+    return PrintSentence(words, admin.Remove(words.group, words.from));
+  });
+  remove.AddOptionalOperand("GROUP", kOptionalGroup, NameInto(words.group));
+  remove.options().AddRequired("--from", "The host or server that leaves", NameInto(words.from));
+}
+
+void AddHostCommands(AdminCommands& commands, Words& words) {
+  AdminCommand& balance = AddCommand(commands, kBalanceHelp, [&](AdminClient& admin) {
+    return PrintMoves(words, "moved", admin.Balance(words.hosts));
+  });
+  balance.options().Add("--on", "Only among these hosts", NamesInto(words.hosts));
+
+  const auto add = [&](const CommandHelp& help, const auto& action) -> Options& {
+    AdminCommand& command = AddCommand(commands, help, action);
+    command.AddOperand("HOST", "Its name", NameInto(words.host));
+    return command.options();
+  };
+  const auto drain = [&](AdminClient& admin) {
+    return PrintMoves(words, "moved", admin.Drain(words.host, words.hosts));
+  };
+  add(kDrainHelp, drain)
+      .Add("--to", "The hosts to choose from (default: all that answer and are not drained)",
+           NamesInto(words.hosts));
+  add(kReplaceHelp, drain).AddRequired("--by", "The new host", NamesInto(words.hosts));
+  add(kRepairHelp,
+      [&](AdminClient& admin) { return PrintMoves(words, "repaired", admin.Repair(words.host)); });
+  add(kEraseHelp,
+      [&](AdminClient& admin) {
+        return PrintGroups(words, "erased", admin.Erase(words.host, words.groups));
+      })
+      .Add("--even-if-lost", "Groups to erase although no majority of theirs answers",
+           NamesInto(words.groups));
+}
+
+}  // namespace
+
+void AddChangingCommands(AdminCommands& commands, Words& words) {
+  AddFoundingCommands(commands, words);
+  AddGroupCommands(commands, words);
+  AddHostCommands(commands, words);
+}
+
+}  // namespace paxos::cli

@@ -1,0 +1,243 @@
+// status, groups and members: three views of one survey.
+#include <algorithm>
+#include <map>
+
+#include "cli/quoratectl/quoratectl.h"
+#include "net/service/admin/metrics.h"
+
+namespace paxos::cli {
+namespace {
+
+constexpr CommandHelp kStatusHelp = {
+    .name = "status",
+    .summary = "Show each host and its verdict",
+    .usage = "[GROUP]",
+    .text =
+        R"(Asks every host or server, and shows how many groups it has and leads, and in which states they
+are. Below follow the reasons and next steps of the first few replicas in trouble. JSON has all.
+It needs no leader.)",
+    .examples = R"(quoratectl status
+quoratectl status shard-7 -o json)",
+    .exit_codes =
+        R"(0 every group has a leader; 66 no such group; 69 no server answers; 75 some group has none; 77
+no permission)",
+};
+
+constexpr CommandHelp kGroupsHelp = {
+    .name = "groups",
+    .summary = "List the groups, their leaders and their hosts",
+    .usage = "[GROUP]",
+    .text = R"(READY counts the voters that can serve. A group needs more than half of them.)",
+    .examples = R"(quoratectl groups)",
+    .exit_codes =
+        R"(0 every group has a leader; 66 no such group; 69 no server answers; 75 some group has none; 77
+no permission)",
+};
+
+constexpr CommandHelp kMembersHelp = {
+    .name = "members",
+    .summary = "List the members of a group, or of all",
+    .usage = "[GROUP]",
+    .text =
+        R"(Shows the role, verdict and addresses of each member. LAG is how many slots of the log it lacks.)",
+    .examples = R"(quoratectl members shard-7)",
+    .exit_codes =
+        R"(0 every group has a leader; 66 no such group; 69 no server answers; 75 some group has none; 77
+no permission)",
+};
+
+using service::GroupInfo;
+using service::HostInfo;
+using service::ReplicaInfo;
+using Rows = std::vector<std::vector<std::string>>;
+namespace json = boost::json;
+
+constexpr std::size_t kTroublesOfAHostMax = 5;
+
+std::string Cell(const std::string& text) { return text.empty() ? "-" : Printable(text); }
+
+// What `status` says of one host.
+struct HostView {
+  std::size_t leads = 0;
+  std::map<std::string, std::size_t> states{};
+  std::vector<std::string> troubles{};
+  json::array replicas{};
+};
+
+HostView ViewOf(const Survey& survey, const HostInfo& host) {
+  HostView view;
+  const std::string name = host.self.name.empty() ? host.address : host.self.name;
+  if (!host.trouble.ok())
+    view.troubles.push_back(name + " does not answer: " + host.trouble.message());
+  for (const auto& [group, info] : survey.groups) {
+    const ReplicaInfo* const replica = host.ReplicaOf(group);
+    const std::string title = group.empty() ? name : std::string(group).append(" on ").append(name);
+    if (replica == nullptr) {
+      if (!host.trouble.ok() || service::detail::MemberNamed(info.members, name) == nullptr)
+        continue;
+      ++view.states["missing"];
+      view.troubles.push_back(title + " is missing. If its disk is lost, use `quoratectl repair`");
+      continue;
+    }
+    const bool leads = replica->members && replica->members->leader == replica->node;
+    if (leads) ++view.leads;
+    ++view.states[ShortText(replica->verdict.state)];
+    if (!replica->verdict.reason.empty())
+      view.troubles.push_back(title + " is " + Describe(replica->verdict));
+    view.replicas.push_back(json::object{
+        {"group", AsUtf8(group)}, {"leads", leads}, {"verdict", VerdictToJson(replica->verdict)}});
+  }
+  return view;
+}
+
+std::string VerdictCell(const HostInfo& host, const HostView& view) {
+  if (!host.trouble.ok()) return "no answer";
+  if (view.states.empty()) return host.IsDrained() ? "drained" : "empty";
+  if (view.states.size() == 1) return view.states.begin()->first;
+  std::vector<std::string> parts;
+  for (const auto& [state, count] : view.states)
+    parts.push_back(std::to_string(count) + " " + state);
+  return Joined(parts, ", ");
+}
+
+void ShowStatus(const Words& words, const Survey& survey) {
+  Rows rows{{"HOST", "ADDRESS", "GROUPS", "LEADS", "SET ASIDE", "VERDICT"}};
+  json::array hosts;
+  std::string troubles;
+  for (const HostInfo& host : survey.hosts) {
+    const HostView view = ViewOf(survey, host);
+    const auto count = [&](std::size_t number) {
+      return host.trouble.ok() ? std::to_string(number) : "-";
+    };
+    rows.push_back({Cell(host.self.name), Cell(host.address), count(view.replicas.size()),
+                    count(view.leads), count(host.set_aside.size()), VerdictCell(host, view)});
+    for (std::size_t i = 0; i < std::min(view.troubles.size(), kTroublesOfAHostMax); ++i)
+      troubles += WithoutControls(view.troubles[i]) + "\n";
+    if (view.troubles.size() > kTroublesOfAHostMax)
+      troubles += "... and " + std::to_string(view.troubles.size() - kTroublesOfAHostMax) +
+                  " more on this host\n";
+    json::object object{{"name", AsUtf8(host.self.name)},
+                        {"address", AsUtf8(host.address)},
+                        {"answers", host.trouble.ok()},
+                        {"has_factory", host.has_factory},
+                        {"leads", view.leads},
+                        {"set_aside", host.set_aside.size()},
+                        {"replicas", view.replicas}};
+    object["states"] = json::object(view.states.begin(), view.states.end());
+    if (!host.trouble.ok()) AddText(object, "trouble", host.trouble.message());
+    hosts.push_back(std::move(object));
+  }
+  Print(words, json::object{{"hosts", hosts}},
+        Table(rows) + (troubles.empty() ? "" : "\n") + troubles);
+}
+
+std::optional<std::uint64_t> LagOf(const GroupInfo& group, const MemberStatus& member) {
+  return service::detail::FollowingOf(group.members, member)
+      .value_or(service::detail::Following{})
+      .lag;
+}
+
+json::object GroupsToJson(const Survey& survey) {
+  json::array groups;
+  for (const auto& [name, group] : survey.groups) {
+    json::array members;
+    for (const MemberStatus& each : group.members.members) {
+      const MemberInfo& member = each.member;
+      json::object object{{"name", AsUtf8(member.name)},
+                          {"role", ShortText(member.role)},
+                          {"priority", member.priority},
+                          {"peer_address", AsUtf8(member.peer_address)},
+                          {"client_address", AsUtf8(member.client_address)},
+                          {"lag", nullptr},
+                          {"verdict", nullptr}};
+      AddId(object, "node", member.node.value());
+      if (const auto lag = LagOf(group, each)) object["lag"] = *lag;
+      if (const ReplicaInfo* replica = survey.FindReplica(name, member.node))
+        object["verdict"] = VerdictToJson(replica->verdict);
+      members.push_back(std::move(object));
+    }
+    json::object object{{"name", AsUtf8(name)},
+                        {"leader", nullptr},
+                        {"voters", group.voters},
+                        {"ready_voters", group.ready_voters},
+                        {"members", members}};
+    if (!group.leader.empty()) AddText(object, "leader", group.leader);
+    groups.push_back(std::move(object));
+  }
+  return {{"groups", groups}};
+}
+
+void ShowGroups(const Words& words, const Survey& survey) {
+  Rows rows{{"GROUP", "LEADER", "READY", "MEMBERS"}};
+  for (const auto& [name, group] : survey.groups) {
+    std::vector<std::string> members;
+    for (const MemberStatus& each : group.members.members)
+      members.push_back(each.member.name + (each.member.role == MemberRole::kVoter
+                                                ? ""
+                                                : "(" + ShortText(each.member.role) + ")"));
+    std::ranges::sort(members);
+    rows.push_back({Cell(name), Cell(group.leader),
+                    std::to_string(group.ready_voters) + "/" + std::to_string(group.voters),
+                    Cell(Joined(members, ","))});
+  }
+  Print(words, GroupsToJson(survey), Table(rows));
+}
+
+void ShowMembers(const Words& words, const Survey& survey) {
+  Rows rows{{"GROUP", "NAME", "ROLE", "VERDICT", "LAG", "FOR SERVERS", "FOR CLIENTS"}};
+  for (const auto& [name, group] : survey.groups) {
+    for (const MemberStatus& each : group.members.members) {
+      const MemberInfo& member = each.member;
+      const ReplicaInfo* const replica = survey.FindReplica(name, member.node);
+      const bool leads = !group.leader.empty() && group.members.leader == member.node;
+      const auto lag = LagOf(group, each);
+      rows.push_back({Cell(name), Cell(member.name), leads ? "leader" : ShortText(member.role),
+                      replica != nullptr ? ShortText(replica->verdict.state) : "no answer",
+                      lag ? std::to_string(*lag) : "-", Cell(member.peer_address),
+                      Cell(member.client_address)});
+    }
+  }
+  std::sort(rows.begin() + 1, rows.end());
+  Print(words, GroupsToJson(survey), Table(rows));
+}
+
+int ExitCodeOfSurvey(const Words& words, const Survey& survey) {
+  for (const auto& [name, group] : survey.groups) {
+    if (words.needs_all_ready && group.ready_voters < group.voters)
+      return FailWith({ErrorCode::kUnavailable,
+                       "not all voters are ready" + (name.empty() ? "" : " in " + name)});
+  }
+  const auto lacks_leader = [](const auto& each) { return each.second.leader.empty(); };
+  const auto first = std::ranges::find_if(survey.groups, lacks_leader);
+  if (first == survey.groups.end()) return 0;
+  if (survey.groups.size() == 1) return FailWith({ErrorCode::kUnavailable, "there is no leader"});
+  return FailWith({ErrorCode::kUnavailable,
+                   "there is no leader in " +
+                       std::to_string(std::ranges::count_if(survey.groups, lacks_leader)) + " of " +
+                       Counted(survey.groups.size(), "group") + ", such as " + first->first});
+}
+
+}  // namespace
+
+void AddShowingCommands(AdminCommands& commands, Words& words) {
+  const auto add = [&](const CommandHelp& help, auto* show) {
+    AdminCommand& command = AddCommand(commands, help, [&words, show](AdminClient& admin) {
+      const Result<Survey> survey = SurveyOfGroups(admin, words);
+      if (!survey) return FailWith(survey.error());
+      show(words, *survey);
+      if (const int code = ExitCodeOfSurvey(words, *survey); code != 0 || !words.group.empty())
+        return code;
+      const Status whole = service::detail::CheckNoGroupIsMissed(*survey);
+      return whole.ok() ? 0 : FailWith(whole);
+    });
+    command.options().AddFlag("--all-ready",
+                              "Exit with 75 unless all voters are ready, as before you stop a host",
+                              [&words] { words.needs_all_ready = true; });
+    command.AddOptionalOperand("GROUP", "Only this group", NameInto(words.group));
+  };
+  add(kStatusHelp, ShowStatus);
+  add(kGroupsHelp, ShowGroups);
+  add(kMembersHelp, ShowMembers);
+}
+
+}  // namespace paxos::cli
