@@ -107,11 +107,27 @@ void LeadPlacement::PassOn(NodeId to, const char* why) {
   if (successor == nullptr) return;
   Probe(*successor, [this, to, why] {
     if (!sessions_.IsLeading() || IsChosen()) return;
+    if (!wrong_address_.empty() && YieldsPriorityTo(to)) return;
     const ChangeAnswer answer = sessions_.node().HandOver(net::Now(), to);
     if (answer.state == ChangeState::kUnderWay)
       log_(Severity::kInfo,
            std::string("handing over ") + why + ": " + net::detail::WithoutControls(answer.text));
   });
+}
+
+// The core would refuse the handover, and the group would stay without a leader that clients reach.
+bool LeadPlacement::YieldsPriorityTo(NodeId successor) {
+  const Configuration members = replica().KnownMembers();
+  const MemberInfo* const self = members.Find(replica().options().self);
+  const MemberInfo* const other = members.Find(successor);
+  if (self == nullptr || other == nullptr || self->priority <= other->priority) return false;
+  log_(Severity::kWarning, "clients do not reach this server, so it lowers its priority from " +
+                               std::to_string(self->priority) + " to " +
+                               std::to_string(other->priority) +
+                               ". Raise it again once its address is right");
+  static_cast<void>(sessions_.node().ChangeMembers(
+      net::Now(), UpdateMember{.node = self->node, .priority = other->priority}));
+  return true;
 }
 
 // Another address may lead here all the same, as another name of the machine does.

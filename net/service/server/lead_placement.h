@@ -64,6 +64,7 @@ class LeadPlacement {
   [[nodiscard]] const Replica& replica() const { return sessions_.node().replica(); }
   void Probe(const MemberInfo& successor, std::function<void()> if_able);
   void PassOn(NodeId to, const char* why);
+  bool YieldsPriorityTo(NodeId successor);
   void CheckOwnAddress();
   void ShunLead();
 

@@ -166,13 +166,14 @@ TEST_F(AdminClientTest, AHostAtOtherAddressesGetsNoLeadUntilItIsRepaired) {
   EXPECT_EQ(Count("one"), "2");
 }
 
-TEST_F(AdminClientTest, ALeaderThatClientsDoNotReachPassesTheLeadOn) {
+TEST_F(AdminClientTest, ALeaderThatClientsDoNotReachPassesTheLeadOnDespiteItsPriority) {
   host_options_.spreads_leaders = false;
   Create({"one"}, "ab");
   ASSERT_TRUE(Eventually([&] { return Admin()->HandOver("one", "b").has_value(); }));
   const auto leader = HostOf('b').ServiceOf("one");
   leader->ChangeMembers(
-      UpdateMember{.node = leader->status().node, .client_address = ClientAddress('d')},
+      UpdateMember{
+          .node = leader->status().node, .client_address = ClientAddress('d'), .priority = 5},
       [](const auto& /*outcome*/) {});
   EXPECT_TRUE(
       Eventually([&] { return HostOf('a').ServiceOf("one")->status().role == NodeRole::kLeader; }));
