@@ -92,6 +92,7 @@ string(CONFIGURE [==[
 ]==] install_reference @ONLY)
 install(CODE "${install_reference}" COMPONENT devel)
 if(builds_quoratectl)
+  quorate_install_manual(${doc_folder}/quoratectl quoratectl ${manual})
   install(FILES LICENSE DESTINATION ${doc_folder}/quoratectl RENAME copyright COMPONENT quoratectl)
 endif()
 if(QUORATE_PROGRAMS)

@@ -29,7 +29,7 @@ constexpr ProgramHelp kQuoratectlHelp = {
     .closing = kOverview,
     .summary = "operate the hosts and services of a program that embeds Quorate",
     .overview = kOverview,
-    .see_also = "/usr/share/doc/libquorate\\-dev/docs/embed/operate.md\n",
+    .see_also = "/usr/share/doc/quoratectl/docs/embed/operate.md\n",
     .manual = {"manual", "Print the manual page", "", "Prints the help of all commands for man(1).",
                "quoratectl manual | man -l -", "0 printed; 74 output not written"},
     .completion = {"completion", "Print the script with which bash completes quoratectl", "",
