@@ -22,6 +22,7 @@ const groupCommandBytes = 104
 type group struct {
 	host           *dragonboat.NodeHost
 	shard, replica uint64
+	patience       time.Duration // only this time-out finds a call that went to a dead leader
 	loaded         atomic.Bool
 	lanes          sync.WaitGroup
 	mutex          sync.Mutex // for all below
@@ -36,8 +37,7 @@ func (g *group) leads() bool {
 
 func (g *group) drive() {
 	defer g.lanes.Done()
-	// What went to a dead leader is noticed only by this time-out.
-	call := sessionLane(g.host, g.shard, 2*electionTimeout)
+	call := sessionLane(g.host, g.shard, g.patience)
 	for g.loaded.Load() {
 		begin := time.Now()
 		check(call(commandOf(measured, groupCommandBytes)))
@@ -98,10 +98,15 @@ func serveGroups(args []string) {
 	if count == 1 {
 		expert.LogDBFactory = tan.Factory
 	}
-	// A tick for each heartbeat is the cheapest at rest.
+	// A tick for each heartbeat is the cheapest at rest. With hundreds of groups, the usual
+	// heartbeats can overload busy cores so that elections never end, so all timers run slower.
+	interval := heartbeat
+	if count > 200 {
+		interval *= 10
+	}
 	host, err := dragonboat.NewNodeHost(config.NodeHostConfig{
 		NodeHostDir:    args[1],
-		RTTMillisecond: uint64(heartbeat.Milliseconds()),
+		RTTMillisecond: uint64(interval.Milliseconds()),
 		RaftAddress:    members[uint64(number)],
 		Expert:         expert,
 	})
@@ -109,6 +114,7 @@ func serveGroups(args []string) {
 	groups := make([]*group, count)
 	for i := range groups {
 		groups[i] = &group{host: host, shard: uint64(i + 1), replica: uint64(number)}
+		groups[i].patience = 2 * (electionTimeout / heartbeat) * interval
 		create := func(_, _ uint64) statemachine.IStateMachine { return new(counter) }
 		check(host.StartReplica(members, false, create, replicaConfig(groups[i].shard, number, heartbeat)))
 	}
