@@ -1,8 +1,9 @@
 // Operates running hosts (host.h) and services from outside, without their state machine.
 // quoratectl is a command line for this class, and docs/embed/operate.md shows both at work.
 //
-//   auto admin = *AdminClient::Make({.servers = "10.0.0.1:7201,10.0.0.4:7201", .tls =
-//   "tls/admin"}); admin->Create({"shard-0", "shard-1"}); admin->Drain("c");
+//   auto admin = *AdminClient::Make({.servers = "10.0.0.1:7201", .tls = "tls/admin"});
+//   admin->Create({"shard-0", "shard-1"});
+//   admin->Drain("c");
 //
 // Each call names a goal, finds out what is missing, and waits until that is done. It keeps no
 // record of its own, so after any failure or interruption, make the same call again. A new replica
@@ -10,10 +11,11 @@
 //
 // Any thread may call it, but no callback and no state machine. The errors:
 //   kTimeout          No server answers.
-//   kUnavailable      A host or a majority is missing, or a step makes no progress. Try again
-//   later. kNotFound         There is no such group, host or member. kConflict         The step was
-//   refused, and the message says why. kNotPermitted     The certificate is not an administrator's,
-//   or does not name the group. kInvalidArgument  A name is malformed, or a host has no factory.
+//   kUnavailable      A host or a majority is missing, or a step makes no progress. Try later.
+//   kNotFound         There is no such group, host or member.
+//   kConflict         The step was refused, and the message says why.
+//   kNotPermitted     The certificate is not an administrator's, or does not name the group.
+//   kInvalidArgument  A name is malformed, or a host has no factory.
 // If some groups fail, the others are done all the same. Each failure is logged, and one returned.
 // After eight time-outs in a row at one host, the rest is not tried there.
 #pragma once
