@@ -6,7 +6,7 @@
 namespace lockservice::doors::redis {
 
 bool ParseJsonForLua(std::string_view text, boost::json::value& value) {
-  boost::json::error_code error;
+  boost::system::error_code error;
   boost::json::parse_options options;
   options.allow_invalid_utf8 = true;
   value = boost::json::parse({text.data(), text.size()}, error, {}, options);
