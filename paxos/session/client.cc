@@ -7,6 +7,7 @@
 
 #include "paxos/check.h"
 #include "paxos/codec/archive.h"
+#include "paxos/session/client/window.h"
 #include "paxos/session/in_order.h"
 
 namespace paxos {
@@ -283,8 +284,10 @@ void SessionClient::SendReady(Instant now, const Send& send) {
 
 std::optional<CallId> SessionClient::NextToSend() const {
   if (const std::optional<CallId> ready = calls_.FirstReady()) return ready;
-  const bool has_room = calls_.next_seq() < calls_.answered_below() + options_.window &&
-                        calls_.sent_bytes() < service_.sent_bytes_max;
+  std::uint64_t start = calls_.answered_below();
+  if (calls_.HasWaits()) start -= start % detail::WindowStep(options_.window);
+  const bool has_room =
+      calls_.next_seq() < start + options_.window && calls_.sent_bytes() < service_.sent_bytes_max;
   return validity_.IsOpen() && has_room ? calls_.FirstHeld() : std::nullopt;
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "paxos/session/client/window.h"
+
 namespace paxos::detail {
 namespace {
 
@@ -50,7 +52,7 @@ void PendingCalls::Number(ClientCall& call, std::optional<SessionId> session,
     if (request.answered_below > 0) return;
     if (request.seq == 0) request.seq = TakeSeq();
     request.session = *session;
-    Answered answered = TakeAnswered(request.seq, window);
+    Answered answered = TakeAnswered(WindowProgress(request.seq, answered_below(), window), window);
     request.answered_below = answered.answered_below;
     request.unanswered = std::move(answered.unanswered);
   };

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "paxos/session/client/window.h"
+
 namespace paxos::detail {
 namespace {
 
@@ -36,9 +38,11 @@ Duration Retries::RestForLength(Instant now, const ClientCall& call, std::uint64
   return Duration{static_cast<Duration::rep>(random.Between(whole / 2, whole))};
 }
 
-// The window of seqs cannot move past a call that rests.
+// The window of seqs cannot move past a call that rests. When a long rest begins, the window has
+// room for at least `period` more calls, so one of them cuts the rest short.
 void Retries::OnSeqTaken(Instant now, std::uint64_t seq, PendingCalls& calls) const {
-  if (seq % (window_ / 2 + 1) != 0) return;
+  const std::uint64_t period = window_ - window_ / 2 - (WindowStep(window_) - 1);
+  if (seq % period != 0) return;
   const Instant latest = now + backoff_max_;
   for (const auto& [id, call] : calls.all()) {
     if (call.stage == CallStage::kResting && call.length() > 0 && call.act_at > latest)

@@ -123,6 +123,33 @@ TEST_F(ClientOverloadTest, ALongRestDoesNotHoldUpTheWindowOfOtherCalls) {
   EXPECT_LE(RestAfter(seconds{4}), Options().backoff_max);
 }
 
+TEST_F(ClientOverloadTest, ALongRestIsCutShortWhereverAWindowWithAWaitStops) {
+  SessionClientOptions options = Options();
+  options.window = 64;
+  const auto make_calls = [&](std::uint64_t count) {
+    for (std::uint64_t i = 0; i < count; ++i) {
+      Call();
+      AnswerCall(LastId());
+    }
+  };
+  for (std::uint64_t earlier = 0; earlier < 2 * options.window; ++earlier) {
+    client = SessionClient(options, {.no_effect = "nothing"});
+    OpenSessionFor(std::chrono::hours{24});
+    Wait();
+    Answer(LastId(), CallWaits{});
+    make_calls(earlier);
+    CallWith(64 * kKiB);
+    const RequestId id = LastId();
+    make_calls(options.window / 2 - 1);
+    Pass(seconds{4});
+    Answer(id, RetryReason::kOverloaded);
+    ASSERT_GT(client.next_wakeup() - now, options.backoff_max) << earlier;
+    make_calls(options.window);
+    ASSERT_EQ(PassToNextWakeup(), options.backoff_max) << earlier;
+    ASSERT_EQ(LastId(), id);
+  }
+}
+
 TEST_F(ClientOverloadTest, AShortCallAndOneThatMetAnElectionRestAsUsual) {
   CallWith(16 * kKiB - 1);
   EXPECT_LE(RestAfter(milliseconds{900}), milliseconds{20});

@@ -360,6 +360,28 @@ TEST_F(SessionClientTest, S08_ManyWaitsAreNamedOnlyWhenTheWindowHasToMove) {
   EXPECT_LE(named, 200 / 32 + 1U);
 }
 
+TEST_F(SessionClientTest, S08_ManyWaitsAreSeldomNamedWhileTheWindowIsFull) {
+  constexpr std::size_t kWaits = 640;
+  constexpr std::size_t kStep = 4;
+  SessionClientOptions options = Options();
+  options.window = 64;
+  client = ClientWith(options);
+  OpenSessionFor(kTtl);
+  for (std::size_t i = 0; i < kWaits; ++i) Wait();
+  std::size_t long_lists = 0;
+  std::uint64_t told = 0;
+  for (std::size_t i = 0; i < kWaits; ++i) {
+    ASSERT_GE(sent.size(), std::min<std::size_t>(kWaits, i + options.window - kStep));
+    const auto& call = std::get<SessionCall>(sent[i].body);
+    told = std::max(told, call.answered_below);
+    EXPECT_LT(call.seq, told + options.window) << "the servers would refuse it";
+    EXPECT_EQ(call.unanswered.size(), call.answered_below - 1) << "a wait's reply may go";
+    long_lists += call.unanswered.size() > 8 ? 1 : 0;
+    Answer(sent[i].id, CallWaits{});
+  }
+  EXPECT_LE(long_lists, kWaits / kStep);
+}
+
 TEST_F(SessionClientTest, S08_AWindowThatDidNotMoveIsToldAgain) {
   OpenSessionFor(kTtl);
   for (int i = 0; i < 20; ++i) {
