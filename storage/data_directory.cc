@@ -203,7 +203,7 @@ Status OpenParts(const Wanted& wanted, LevelDbStorage::Parts* parts) {
   parts->lacks_snapshot = !snapshot.ok();
   const Status whole =
       CheckAgainstAnchor(parts->anchor->newest(), parts->log->summary(), parts->log->seal());
-  return whole.ok() && is_on_journal ? ReplayShare(*wanted.options.journal_share, *parts) : whole;
+  return whole.ok() && is_on_journal ? detail::ReplayShare(wanted.options, *parts) : whole;
 }
 
 Result<std::unique_ptr<LevelDbStorage>> OpenAsWanted(const std::string& directory,

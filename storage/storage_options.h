@@ -60,6 +60,9 @@ struct StorageOptions {
   // Internal. A directory that names a share of a journal opens only with that share, and replays
   // it. It is not used afterwards.
   const detail::JournalShare* journal_share = nullptr;
+  // Internal. Even with `heals`, a share that lacks a batch is refused. A salvage has no peers, and
+  // wants the votes before the gap, which a replay past the gap gives up.
+  bool refuses_journal_gaps = false;
 };
 
 }  // namespace paxos::storage

@@ -6,6 +6,7 @@
 #include "net/service/admin/forked_state.h"
 #include "paxos/health.h"
 #include "storage/data_directory.h"
+#include "storage/journal/replay.h"
 
 namespace paxos::service {
 namespace {
@@ -115,7 +116,8 @@ Status Shell::Start(SessionServer& sessions, net::NodeLoop& loop) {
   Status replayed = sessions.Start(net::Now(), ProgressOf("replayed", options_.log));
   // The node must know what was witnessed before a founder can ask whether it has run before.
   if (replayed.ok()) FollowWitness(net::Now());
-  return replayed.ok() ? CheckCanHeal() : replayed;
+  if (replayed.ok()) replayed = CheckCanHeal();
+  return replayed.ok() ? CheckCanRecover() : replayed;
 }
 
 // [H1] Its old state may not list the members that have joined since, but it has witnessed them.
@@ -126,6 +128,22 @@ Status Shell::CheckCanHeal() const {
   if (has_peers || !node.damage().is_fetched) return Status::Ok();
   return {ErrorCode::kDamaged, "data directory " + options_.directory + ": " + node.damage().last +
                                    ". No other server has a copy: restore a backup"};
+}
+
+// [N2] A sole voter would end its doubt at once, and go on without calls that it has acknowledged.
+Status Shell::CheckCanRecover() const {
+  const Replica& replica = sessions_->node().replica();
+  const auto is_other_voter = [&](const MemberInfo& member) {
+    return member.role == MemberRole::kVoter && member.node != replica.options().self;
+  };
+  if (std::ranges::any_of(replica.configurations().newest().members, is_other_voter))
+    return Status::Ok();
+  const Result<bool> has_missed = storage::detail::HasMissedVotes(options_.directory);
+  if (!has_missed || !*has_missed) return has_missed ? Status::Ok() : has_missed.error();
+  return {ErrorCode::kDamaged,
+          "data directory " + options_.directory +
+              ": the host's journal has lost votes, and no other server votes. Restore a backup, "
+              "or delete the file `doubt` there to go on without the calls in those votes"};
 }
 
 void Shell::FollowLoop() {

@@ -131,6 +131,7 @@ class Shell final : private NodeEvents, private net::TurnHandler {
  private:
   void FollowLoop();
   [[nodiscard]] Status CheckCanHeal() const;
+  [[nodiscard]] Status CheckCanRecover() const;
   void FollowWitness(Instant now);
   void End(Ending ending, const Status& why);
   [[nodiscard]] NodeStatus NotedStatus();

@@ -5,6 +5,18 @@
 #include <utility>
 
 namespace paxos::storage::detail {
+namespace {
+
+constexpr const char* kHeadFile = "journal-head";
+
+std::optional<LogHead> TakeHead(std::map<std::string, std::string>& files) {
+  const auto file = files.extract(kHeadFile);
+  if (!file) return std::nullopt;
+  const Result<LogHead> head = Decode<LogHead>(file.mapped());
+  return head ? std::optional(*head) : std::nullopt;
+}
+
+}  // namespace
 
 void JournalWriter::Attach(ShareId id, const JournalShare& empty) {
   next_.shares[id] = held_.shares[id] = empty;
@@ -13,6 +25,7 @@ void JournalWriter::Attach(ShareId id, const JournalShare& empty) {
 void JournalWriter::Add(ShareId id, JournaledBatch batch) {
   JournalShare& share = held_.shares.at(id);
   share.last = batch.seq;
+  share.head = batch.head;
   share.batches.push_back(batch);
   next_.shares[id].batches.push_back(std::move(batch));
 }
@@ -49,6 +62,7 @@ JournalRecord JournalWriter::TakeRecord(Scope scope) {
     share.node = held.node;
     share.last = held.last;
     share.is_in_doubt = held.is_in_doubt;
+    if (held.head) share.files[kHeadFile] = Encode(*held.head);
   }
   return record;
 }
@@ -64,6 +78,7 @@ void JournalReader::Take(JournalRecord record) {
     share.node = more.node;
     share.last = more.last;
     share.is_in_doubt = more.is_in_doubt;  // `last` shows any loss up to here
+    share.head = TakeHead(more.files);
     std::ranges::move(more.batches, std::back_inserter(share.batches));
     for (auto& [name, bytes] : more.files) share.files[name] = std::move(bytes);
   }
@@ -85,11 +100,10 @@ Result<std::vector<NumberedBatch>> BatchesToReplay(const JournalShare& share,
   for (const JournaledBatch& batch : share.batches)
     if (batch.seq == persisted.next()) batches.push_back({++persisted, batch.records});
   if (persisted >= share.last) return batches;
-  return Status(
-      ErrorCode::kDamaged,
-      "this server has lost acknowledged data: neither the log nor the host's journal has batch " +
-          ShortText(persisted.next()) +
-          ". Replace this server: Delete the group here, and then Join it");
+  return Status(ErrorCode::kDamaged,
+                "this server has lost acknowledged data: neither the log nor the host's journal "
+                "has batch " +
+                    ShortText(persisted.next()));
 }
 
 }  // namespace paxos::storage::detail

@@ -3,7 +3,8 @@
 //
 // A *generation* is a row of numbered records. The first has all that the journal holds, and each
 // later one adds to that. A record also mentions the groups of its predecessor, so that the loss of
-// one record harms only those groups [H1].
+// one record harms only those groups [H1]. Each mention has the head of the group's log, with which
+// a replay goes on after a loss (journal_gaps.h).
 #pragma once
 
 #include <cstdint>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "paxos/codec/archive.h"
+#include "paxos/core/log_tail.h"
 #include "paxos/core/numbered_batch.h"
 
 namespace paxos::storage::detail {
@@ -23,6 +25,7 @@ using ShareId = StrongId<struct ShareTag>;
 struct JournaledBatch {
   PersistSeq seq{};
   std::vector<Record> records{};
+  LogHead head{};  // after this batch. Only a share's newest head is stored
   friend PAXOS_SERIALIZE(JournaledBatch, seq, records);
 };
 
@@ -34,6 +37,9 @@ struct JournalShare {
   bool is_in_doubt = false;  // [N2] later batches may be lost
   std::vector<JournaledBatch> batches{};       // ascending; those in between went to the database
   std::map<std::string, std::string> files{};  // small files of its directory, by name
+  // After batch `last`. None before the first batch, and in a journal of release 0.5. A record has
+  // it among the files, where that release can read past it.
+  std::optional<LogHead> head{};
   friend PAXOS_SERIALIZE(JournalShare, cluster, node, last, is_in_doubt, batches, files);
 };
 using JournalShares = std::map<ShareId, JournalShare>;
@@ -96,7 +102,8 @@ class JournalReader {
 };
 
 // [A1] The batches that follow a database which ends with `persisted`, up to the first gap. The
-// database may be ahead of the journal. kDamaged if the two do not reach `share.last`.
+// database may be ahead of the journal. kDamaged if the two do not reach `share.last`: then see
+// ReplayPastGaps.
 Result<std::vector<NumberedBatch>> BatchesToReplay(const JournalShare& share, PersistSeq persisted);
 
 }  // namespace paxos::storage::detail

@@ -9,7 +9,6 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
-#include <map>
 #include <vector>
 
 #include "paxos/core/journal_records.h"
@@ -47,9 +46,6 @@ class UnflushedLog {
     Slot prefix{};  // after it
   };
 
-  // Returns the batch's bytes.
-  std::size_t NoteEntries(const NumberedBatch& batch);
-
   const Options options_;
   PersistSeq flushed_;
   PersistSeq last_skipping_{};
@@ -58,8 +54,7 @@ class UnflushedLog {
   std::vector<NumberedBatch> copies_;  // that the database was not given yet
   std::size_t copied_bytes_ = 0;
   std::vector<JournaledBatch> held_back_;  // until `last_skipping_` is flushed
-  std::map<Slot, SharedEntry> entries_;    // above the database's chosen prefix
-  Slot prefix_;
+  LogTail tail_;                           // above the database's chosen prefix
   Slot journaled_prefix_{};
 };
 

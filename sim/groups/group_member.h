@@ -9,7 +9,7 @@
 #include "paxos/node.h"
 #include "sim/groups/channel_transport.h"
 #include "sim/groups/group_judge.h"
-#include "sim/groups/shared_journal.h"
+#include "sim/world/shared_journal.h"
 
 namespace paxos::sim::detail {
 

@@ -2,7 +2,7 @@
 //
 // First come load and overlapping faults (groups_noise.h). Then each promise about time is tried
 // alone: slow heartbeats, the news of a commit, isolation, and failover. Throughout, the judges of
-// group_judge.h, trunk.h and shared_journal.h check safety.
+// group_judge.h, trunk.h and world/shared_journal.h check safety.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 #include "sim/world/journal_run.h"
 
-#include "sim/groups/shared_journal.h"
+#include "sim/world/shared_journal.h"
 
 namespace paxos::sim::detail {
 namespace {
@@ -13,6 +13,10 @@ storage::NumberedBatch DrawBatchAfter(const DiskImage& written, Random& random) 
   const SharedEntry entry(Entry{ballot, {}, {std::to_string(random.Next()) + padding}});
   if (random.Chance(1, 30)) {
     batch.naming = SnapshotNaming{{.mark = next}, next};
+  } else if (random.Chance(1, 10)) {
+    batch.records = {PromisedRecord{ballot}};
+  } else if (random.Chance(1, 20)) {
+    batch.records = {BallotUsedRecord{ballot}};
   } else if (random.Chance(1, 5)) {
     batch.records = {LearnedRecord{next, entry}, ChosenMarkRecord{next}};
   } else {

@@ -57,6 +57,11 @@ void Attachment::OnGenerationEnding() {
   unflushed_.Flush(flush_bytes_ / 16);
 }
 
+void Attachment::OnIdle() {
+  const MutexLock lock(mutex_);
+  unflushed_.Flush();
+}
+
 // Slots move from the copies to the database meanwhile, so the copies are asked first.
 Result<std::vector<ChosenEntry>> Attachment::ReadChosen(Slot first, Slot last,
                                                         std::size_t bytes_max) {

@@ -46,6 +46,7 @@ class Attachment final : private JournalEvents {
  private:
   void OnJournaled(PersistSeq seq, Duration sync_time) override;
   void OnGenerationEnding() override;
+  void OnIdle() override;
   void OnJournalFailed(const Status& why) override { owner_.announcer.Failed(why); }
 
   Journal& journal_;

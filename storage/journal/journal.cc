@@ -38,7 +38,7 @@ Journal::~Journal() {
 Status Journal::Attach(ShareId id, const JournalShare& empty, JournalEvents& events) {
   {
     const MutexLock lock(groups_mutex_);
-    groups_[id] = &events;
+    groups_[id] = {&events};
   }
   std::uint64_t number = 0;
   Change([&](JournalWriter& writer) {
@@ -114,7 +114,8 @@ void Journal::Work() {
     status = Write(JournalWriter::Scope::kNews);
   if (status.ok() && checks_space) status = CheckSpace();
   if (!status.ok()) return Fail(status);
-  worker_.DoAt(std::min(next_anchor_, next_generation_), [this] { Work(); });
+  if (now >= next_idle_) TellIdleGroups(now);
+  worker_.DoAt(std::min({next_anchor_, next_generation_, next_idle_}), [this] { Work(); });
 }
 
 Status Journal::Write(JournalWriter::Scope scope) {
@@ -158,20 +159,37 @@ Status Journal::CheckSpace() {
 
 // The groups are warned in turn, over the generation's last eighth.
 void Journal::Announce(const JournalRecord& record, Duration sync_time) {
+  const Clock::time_point idle_at = Clock::now() + options_.idle_time;
   const MutexLock lock(groups_mutex_);
   for (const auto& [id, share] : record.shares) {
     const auto group = share.batches.empty() ? groups_.end() : groups_.find(id);
     if (group == groups_.end()) continue;
     has_new_batches_ = true;
-    group->second->OnJournaled(share.last, sync_time);
+    group->second.idle_at = idle_at;
+    next_idle_ = std::min(next_idle_, idle_at);
+    group->second.events->OnJournaled(share.last, sync_time);
   }
   const std::uint64_t eighth = options_.generation_bytes / 8;
   auto next = groups_.upper_bound(last_warned_);
   for (; next != groups_.end(); ++next, ++warned_) {
     if (folder_.appended_bytes() < 7 * eighth + warned_ * eighth / groups_.size()) return;
     last_warned_ = next->first;
-    next->second->OnGenerationEnding();
+    next->second.events->OnGenerationEnding();
   }
+}
+
+// It looks at all groups, so it pauses for a while even if the next one is due sooner.
+void Journal::TellIdleGroups(Clock::time_point now) {
+  Clock::time_point next = Clock::time_point::max();
+  const MutexLock lock(groups_mutex_);
+  for (auto& [id, group] : groups_) {
+    if (group.idle_at <= now) {
+      group.idle_at = Clock::time_point::max();
+      group.events->OnIdle();
+    }
+    next = std::min(next, group.idle_at);
+  }
+  next_idle_ = std::max(next, now + options_.idle_time / 8);
 }
 
 void Journal::Fail(const Status& why) {
@@ -184,7 +202,7 @@ void Journal::Fail(const Status& why) {
   }
   {
     const MutexLock lock(groups_mutex_);
-    for (const auto& [id, group] : groups_) group->OnJournalFailed(failure);
+    for (const auto& [id, group] : groups_) group.events->OnJournalFailed(failure);
   }
   options_.on_failure(failure);
 }

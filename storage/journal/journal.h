@@ -22,6 +22,9 @@ struct JournalOptions {
   std::uint64_t generation_bytes = std::uint64_t{32} << 20;
   // [H1] After this time a generation is written anew from memory, in case the disk has damaged it.
   std::chrono::milliseconds generation_time = std::chrono::minutes{10};
+  // [H1] A group that has had no batch for so long flushes. Its last vote is above its commit
+  // index, so the loss of that record would put it in doubt.
+  std::chrono::milliseconds idle_time = std::chrono::seconds{2};
   // These two are as in StorageOptions.
   std::uint64_t free_bytes_min = 0;
   std::chrono::milliseconds anchor_interval{1000};
@@ -36,6 +39,8 @@ class JournalEvents {
   virtual void OnJournaled(PersistSeq seq, Duration sync_time) = 0;
   // What the group does not flush soon is copied into the next generation.
   virtual void OnGenerationEnding() = 0;
+  // Once, about JournalOptions::idle_time after its last batch.
+  virtual void OnIdle() = 0;
   virtual void OnJournalFailed(const Status& why) = 0;
 };
 
@@ -64,6 +69,10 @@ class Journal {
 
  private:
   using Clock = std::chrono::steady_clock;
+  struct Group {
+    JournalEvents* events = nullptr;
+    Clock::time_point idle_at = Clock::time_point::max();
+  };
 
   Journal(JournalOptions options, JournalContent content, FileSystem& files);
   void Change(const std::function<void(JournalWriter&)>& change);
@@ -74,6 +83,7 @@ class Journal {
   Status WriteAnchor();
   Status CheckSpace();
   void Announce(const JournalRecord& record, Duration sync_time);
+  void TellIdleGroups(Clock::time_point now);
   void Fail(const Status& why);
 
   const JournalOptions options_;
@@ -87,12 +97,13 @@ class Journal {
   Status failure_ PAXOS_GUARDED_BY(mutex_);
 
   paxos::detail::Mutex groups_mutex_;  // held during events, so taken before a group's own
-  std::map<ShareId, JournalEvents*> groups_ PAXOS_GUARDED_BY(groups_mutex_);
+  std::map<ShareId, Group> groups_ PAXOS_GUARDED_BY(groups_mutex_);
 
   // ---- the journal's thread
   JournalFolder folder_;
   Clock::time_point next_generation_{};
   Clock::time_point next_anchor_ = Clock::time_point::max();
+  Clock::time_point next_idle_ = Clock::time_point::max();
   std::uint64_t space_checked_at_ = 0;  // appended bytes
   bool has_new_batches_ = false;        // since then
   ShareId last_warned_{};               // of this generation's end

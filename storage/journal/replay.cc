@@ -1,9 +1,45 @@
 #include "storage/journal/replay.h"
 
+#include "paxos/core/journal_gaps.h"
 #include "storage/adoption.h"
 #include "storage/files/replace_file.h"
 
 namespace paxos::storage::detail {
+namespace {
+
+constexpr std::string_view kMissedVotes = "The host's journal has lost votes of this server.\n";
+
+// [N2] Before the log or the journal forgets the reason.
+Status PutInDoubt(LevelDbStorage::Parts& parts, std::string_view note) {
+  parts.is_in_doubt = true;
+  return ReplaceFileOn(*parts.files, DoubtPath(parts.directory), note);
+}
+
+// An earlier try may have left its note.
+Status KeepInDoubt(LevelDbStorage::Parts& parts) {
+  const Result<bool> has_missed = HasMissedVotes(parts.directory);
+  return has_missed ? PutInDoubt(parts, *has_missed ? kMissedVotes : "") : has_missed.error();
+}
+
+Status StoreBatches(const std::vector<NumberedBatch>& batches, LevelDbLog& log) {
+  if (batches.empty()) return Status::Ok();
+  const Status stored = log.Commit(batches);
+  return stored.ok() ? log.ReadAccepted() : stored;
+}
+
+Status StorePastGaps(const JournalShare& share, LevelDbStorage::Parts& parts) {
+  const LogSummary& flushed = parts.log->summary();
+  const PatchedTail tail = ReplayPastGaps(share, {.promised = flushed.promised,
+                                                  .ballot_used = flushed.ballot_used,
+                                                  .chosen_prefix = flushed.chosen_prefix,
+                                                  .accepted = parts.log->accepted(),
+                                                  .persisted = flushed.persisted});
+  parts.was_mended = true;
+  const Status noted = tail.may_lack_votes ? PutInDoubt(parts, kMissedVotes) : Status::Ok();
+  return noted.ok() ? parts.log->ReplaceTail(tail) : noted;
+}
+
+}  // namespace
 
 Status RefusalWithoutJournal() {
   return {ErrorCode::kConflict,
@@ -13,19 +49,21 @@ Status RefusalWithoutJournal() {
           "here, and then Join it"};
 }
 
-Status ReplayShare(const JournalShare& share, LevelDbStorage::Parts& parts) {
+Status ReplayShare(const StorageOptions& options, LevelDbStorage::Parts& parts) {
+  const JournalShare& share = *options.journal_share;
   const auto batches = BatchesToReplay(share, parts.log->summary().persisted);
-  if (!batches) return batches.error();
-  if (share.is_in_doubt) {  // [N2] before the journal forgets it
-    parts.is_in_doubt = true;
-    if (Status s = ReplaceFileOn(*parts.files, DoubtPath(parts.directory), ""); !s.ok()) return s;
-  }
-  if (!batches->empty()) {
-    if (Status stored = parts.log->Commit(*batches); !stored.ok()) return stored;
-    if (Status read = parts.log->ReadAccepted(); !read.ok()) return read;
-  }
-  const Status anchored = parts.RememberInAnchor();  // [N1] in place of the journal's anchor
-  return anchored.ok() ? FreeFromJournal(share, parts) : anchored;
+  if (!batches && (!options.heals || options.refuses_journal_gaps)) return batches.error();
+  Status status = share.is_in_doubt ? KeepInDoubt(parts) : Status::Ok();
+  if (status.ok())
+    status = batches ? StoreBatches(*batches, *parts.log) : StorePastGaps(share, parts);
+  if (status.ok()) status = parts.RememberInAnchor();  // [N1] in place of the journal's anchor
+  return status.ok() ? FreeFromJournal(share, parts) : status;
+}
+
+Result<bool> HasMissedVotes(const std::string& directory) {
+  const Result<std::string> note = ReadFile(DoubtPath(directory));
+  if (!note && note.error().code() != ErrorCode::kNotFound) return note.error();
+  return note && *note == kMissedVotes;
 }
 
 Status FreeFromJournal(const JournalShare& share, LevelDbStorage::Parts& parts) {

@@ -11,9 +11,14 @@ namespace paxos::storage::detail {
 // [N1] kConflict, with the way out.
 Status RefusalWithoutJournal();
 
-// Stores what the opened log lacks, and frees the directory from the journal. After a crash it can
-// be repeated.
-Status ReplayShare(const JournalShare& share, LevelDbStorage::Parts& parts);
+// Stores what the opened log lacks of `options.journal_share`, and frees the directory from the
+// journal. After a crash it can be repeated. [H1] With `options.heals` it goes on after lost
+// batches, as paxos/core/journal_gaps.h describes.
+Status ReplayShare(const StorageOptions& options, LevelDbStorage::Parts& parts);
+
+// [N2] Whether the directory is in doubt because a replay has missed batches that were durable, and
+// may lack their votes. A bad last record, by contrast, is mostly a write that was never reported.
+Result<bool> HasMissedVotes(const std::string& directory);
 
 // The last step, once the database has all batches: writes the share's small files, and then the
 // identity without the share.

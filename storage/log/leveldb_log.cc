@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/core/journal_gaps.h"
 #include "storage/files/disk_space.h"
 #include "storage/log/leveldb_terms.h"
 #include "storage/log/log_end.h"
@@ -161,6 +162,30 @@ Status LevelDbLog::Commit(const std::vector<NumberedBatch>& group) {
     });
   }
   return Write();
+}
+
+Status LevelDbLog::ReplaceTail(const detail::PatchedTail& tail) {
+  LogSummary next{.persisted = tail.persisted,
+                  .promised = tail.head.promised,
+                  .ballot_used = tail.head.ballot_used,
+                  .chosen_prefix = tail.head.chosen_prefix,
+                  .chain = summary().chain,
+                  .log_bytes = summary().log_bytes};
+  writes_.Clear();
+  for (const AcceptedEntry& vote : accepted_) {
+    writes_.Delete(SliceOf(Key::OfSlot(group_, vote.slot).view()));
+    next.log_bytes -= EncodedSizeBound(*vote.entry);
+  }
+  for (const AcceptedEntry& stored : tail.slots) {
+    const Key key = Key::OfSlot(group_, stored.slot);
+    const Seal seal = SealTo(key.view(), stored, &sealed_);
+    writes_.Put(SliceOf(key.view()), sealed_);
+    detail::CountSlot(stored, seal, next);
+  }
+  state_ = LogState(next, {}, base());
+  if (Status written = Write(); !written.ok()) return written;
+  // The opening finds the lost slots and the votes, and checks the sums.
+  return Reopen([](const detail::RunningLog& /*running*/) { return Status::Ok(); });
 }
 
 Status LevelDbLog::Write() {

@@ -26,7 +26,8 @@ namespace paxos::storage {
 
 namespace detail {
 class MergeGate;
-}
+struct PatchedTail;
+}  // namespace detail
 
 // The log of one group in a LevelDB database. Nothing here is repaired or created on the way:
 // what does not add up is kDamaged (N1). The owner may then have the database mended (mending.h).
@@ -49,6 +50,7 @@ class LevelDbLog {
   GroupId group() const { return group_; }
   // What Open found above the chosen prefix; to be taken once.
   std::vector<AcceptedEntry> TakeAccepted() { return std::move(accepted_); }
+  [[nodiscard]] const std::vector<AcceptedEntry>& accepted() const { return accepted_; }
   // Finds them anew, after a Commit.
   Status ReadAccepted();
 
@@ -58,6 +60,10 @@ class LevelDbLog {
   // Makes the batches durable, all or none of them. A failure is final: the caller stops (D2).
   // A batch that names a snapshot comes alone: it looks at what is stored.
   Status Commit(const std::vector<NumberedBatch>& group);
+
+  // Internal. [H1] Replaces all above the chosen prefix in one write, and leaves the log as a
+  // mending would. Needs StorageOptions::heals. Before TakeAccepted. A failure is final.
+  Status ReplaceTail(const detail::PatchedTail& tail);
 
   // Bytes handed to Commit, as they are stored.
   std::uint64_t bytes_written() const { return bytes_written_; }

@@ -75,15 +75,8 @@ class Copier {
     const Key key = Key::OfSlot(group_, slot);
     const Result<AcceptedEntry> stored = Unseal<AcceptedEntry>(key.view(), value);
     if (!stored) return stored.error();
-    const Seal seal = *CheckSeal(key.view(), value);
-    summary_.log_bytes += EncodedSizeBound(*stored->entry);
-    if (slot <= summary_.chosen_prefix) {
-      summary_.chain = ExtendChain(summary_.chain, seal);
-      ++chosen_;
-    } else {
-      ++summary_.above_count;
-      summary_.above_sum += seal;
-    }
+    CountSlot(*stored, *CheckSeal(key.view(), value), summary_);
+    if (slot <= summary_.chosen_prefix) ++chosen_;
     writes_.Put(SliceOf(key.view()), SliceOf(value));
     return writes_.ApproximateSize() < kWriteBytes ? Status::Ok() : Write();
   }
@@ -153,6 +146,16 @@ bool IsLoss(const Status& status) {
 bool HasLost(const std::string& path, std::string_view bytes) {
   const Result<std::string> found = ReadFile(path);
   return found ? *found != bytes : IsLoss(found.error());
+}
+
+void CountSlot(const AcceptedEntry& stored, Seal seal, LogSummary& summary) {
+  summary.log_bytes += EncodedSizeBound(*stored.entry);
+  if (stored.slot <= summary.chosen_prefix) {
+    summary.chain = ExtendChain(summary.chain, seal);
+  } else {
+    ++summary.above_count;
+    summary.above_sum += seal;
+  }
 }
 
 Status MendDatabase(const Mending& mending, FileSystem& files) {

@@ -31,6 +31,9 @@ bool IsLoss(const Status& status);
 // The file should have these bytes. False also if that cannot be told at the moment.
 bool HasLost(const std::string& path, std::string_view bytes);
 
+// Adds a slot to the sums of a log that may lack chosen slots. Slots come in ascending order.
+void CountSlot(const AcceptedEntry& stored, Seal seal, LogSummary& summary);
+
 // What a running storage knows to be on the disk.
 struct KnownLog {
   LogSummary summary{};

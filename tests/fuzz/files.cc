@@ -2,7 +2,7 @@
 #include <filesystem>
 
 #include "lockservice/saved_state.h"
-#include "paxos/core/journal_records.h"
+#include "paxos/core/journal_gaps.h"
 #include "paxos/core/log_state.h"
 #include "storage/anchor.h"
 #include "storage/identity.h"
@@ -86,6 +86,7 @@ void RunJournal(std::string_view bytes) {
   for (const auto& [id, share] : content->shares) {
     const auto batches = BatchesToReplay(share, {});
     PAXOS_CHECK("FUZZ", !batches || batches->size() >= share.last.value());
+    if (!batches) PAXOS_CHECK("FUZZ", share.head || ReplayPastGaps(share, {}).may_lack_votes);
   }
 }
 

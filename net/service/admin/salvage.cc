@@ -16,6 +16,7 @@
 #include "storage/data_directory.h"
 #include "storage/files/directory_lock.h"
 #include "storage/files/new_file.h"
+#include "storage/journal/replay.h"
 #include "storage/log/mending.h"
 #include "storage/snapshots/snapshot_file.h"
 #include "storage/verdict.h"
@@ -130,6 +131,10 @@ class Salvager {
 
   Status ReadShareOfJournal() {
     disk_.journal_share = &share_;
+    const Result<bool> has_missed = storage::detail::HasMissedVotes(disk_.directory);
+    if (!has_missed && !storage::detail::IsDamage(has_missed.error())) return has_missed.error();
+    if (has_missed.value_or(true))
+      journal_loss_ = "the host's journal has lost votes, so acknowledged commands may be missing";
     const auto share = ReadJournalShare(disk_.directory);
     if (share) share_ = share->value_or(share_);
     if (share) return Status::Ok();

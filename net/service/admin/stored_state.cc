@@ -161,7 +161,8 @@ Result<StoredState> ReadScratchCopy(ScratchCopy& copy, const StoredDisk& disk, R
       copy.path(), disk.identity.cluster, disk.identity.node, GroupId{},
       {.free_bytes_min = 0,
        .heals = reading != Reading::kCheck,
-       .journal_share = disk.journal_share},
+       .journal_share = disk.journal_share,
+       .refuses_journal_gaps = reading == Reading::kSalvage},
       [](const std::function<void()>& /*news*/) {}, copy);
   if (!storage.has_value()) return storage.error();
   return Replayer(**storage, reading).Replay(ReplayOptionsOf(disk), machine);

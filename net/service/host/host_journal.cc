@@ -144,7 +144,7 @@ Result<PersistSeq> HostJournal::OpenOnce(const std::string& group,
                            options.storage, [](const std::function<void()>& /*news*/) {});
   if (!disk) return disk.error();
   if ((*disk)->was_mended())
-    log_(Severity::kWarning, group + ": the disk is damaged: the database was written anew");
+    log_(Severity::kWarning, group + ": the disk is damaged: the log goes on with what is left");
   return (*disk)->Recover()->persisted;
 }
 

@@ -24,14 +24,7 @@ class HostJournalTest : public HostTest {
           [&] { return At('a', group).AskForMembers().get()->levels.core == kCoreLevel; }));
       for (const char* sum : {"1", "2", "3"}) ASSERT_EQ(Add('a', group), sum);
     }
-    Files crashed;
-    ASSERT_TRUE(Eventually([&] { return (crashed = ReadFiles()) == ReadFiles(); }));
-    Close();
-    fs::remove_all(host_);
-    for (const auto& [path, bytes] : crashed) {
-      fs::create_directories(path.parent_path());
-      std::ofstream(path) << bytes;
-    }
+    Crash();
   }
   using Files = std::map<fs::path, std::string>;
   [[nodiscard]] Files ReadFiles() const {
@@ -43,6 +36,39 @@ class HostJournalTest : public HostTest {
   void Close() {
     groups_.clear();
     hosts_.clear();
+  }
+  // Kills host a as far as its files can tell.
+  void Crash() {
+    Files crashed;
+    ASSERT_TRUE(Eventually([&] { return (crashed = ReadFiles()) == ReadFiles(); }));
+    Close();
+    fs::remove_all(host_);
+    for (const auto& [path, bytes] : crashed) {
+      fs::create_directories(path.parent_path());
+      std::ofstream(path) << bytes;
+    }
+  }
+  // Crashes with a bad record that has the group's vote for a call. `later` calls follow that one.
+  void LoseAVoteOf(const std::string& group, int later) {
+    const std::string call = "the call that is lost";
+    const fs::path database = host_ / "groups" / group / "db";
+    const fs::path unflushed = folder_ / "unflushed";
+    const fs::path anchor = database.parent_path() / "anchor";
+    const std::string anchored = storage::spoiling::BytesOf(anchor);
+    fs::copy(database, unflushed);
+    ASSERT_TRUE(At('a', group).Call(call).get());
+    for (; later > 0; --later) ASSERT_TRUE(At('a', group).Call("add").get());
+    StopHost('b');  // it must not see more on a's disk than the crash leaves
+    ASSERT_TRUE(At('a', "two").Call("add").get());  // so that it is not the last record
+    Crash();
+    // A slow run may have been idle for long enough to flush.
+    fs::remove_all(database);
+    fs::rename(unflushed, database);
+    storage::spoiling::Overwrite(anchor, 0, anchored);
+    for (const auto& [path, bytes] : ReadFiles()) {
+      if (path.parent_path().parent_path() == journal_ && bytes.find(call) != std::string::npos)
+        storage::spoiling::FlipBit(path, bytes.find(call));
+    }
   }
   std::string StartAndAdd(const std::string& group) {
     const Status started = StartGroup('a', group);
@@ -117,6 +143,29 @@ TEST_F(HostJournalTest, N1_ALostJournalRefusesItsGroupsAndNoOthers) {
   EXPECT_EQ(MessageOf(SalvageTo("backup", true)), "no error");
   FoundGroup("three", "a");
   EXPECT_EQ(Add('a', "three"), "1");
+}
+
+TEST_F(HostJournalTest, H1_AReplicaGetsWhatABadRecordHeldFromItsPeer) {
+  other_ = [](std::string_view) { return "done"; };
+  EXPECT_EQ(StartAndAdd("two"), "4");
+  FoundGroup("three", "ab");
+  ASSERT_TRUE(Eventually(
+      [&] { return At('a', "three").AskForMembers().get()->levels.core == kCoreLevel; }));
+  LoseAVoteOf("three", 3);
+  ASSERT_EQ(StartGroup('b', "three"), Status::Ok());
+  EXPECT_EQ(StartAndAdd("three"), "4");
+}
+
+TEST_F(HostJournalTest, N2_ASoleVoterDoesNotGoOnWithoutAVoteThatItHasLost) {
+  other_ = [](std::string_view) { return "done"; };
+  EXPECT_EQ(StartAndAdd("two"), "4");
+  ASSERT_EQ(StartGroup('a', "one"), Status::Ok());
+  ASSERT_TRUE(At('a', "one").Ask("sum").get());
+  LoseAVoteOf("one", 0);
+  EXPECT_TRUE(Says(MessageOf(SalvageTo("before", false)), "may be missing"));
+  for (int starts = 0; starts < 2; ++starts)
+    EXPECT_TRUE(Says(StartAndAdd("one"), "estore a backup"));
+  EXPECT_TRUE(Says(MessageOf(SalvageTo("after", false)), "missing"));
 }
 
 TEST_F(HostJournalTest, D2_AFailedJournalEndsTheHostAndLosesNothing) {

@@ -16,6 +16,7 @@ TEST(JournalRunTest, D1_EachGroupKeepsWhatWasReportedOrKnowsOfTheLoss) {
   EXPECT_GT(counts.replayed, 0);
   EXPECT_GT(counts.refused, 0);
   EXPECT_GT(counts.in_doubt, 0);
+  EXPECT_GT(counts.healed, 0);
 }
 
 }  // namespace paxos::sim::journal_run_test

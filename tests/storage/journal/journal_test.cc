@@ -6,6 +6,7 @@
 #include "storage/contract/batches.h"
 #include "storage/contract/event_log.h"
 #include "storage/contract/owner_loop.h"
+#include "storage/journal/replay.h"
 #include "tests/storage/journal/journaled_host.h"
 #include "tests/storage/spoiling.h"
 
@@ -61,10 +62,21 @@ class JournalTest : public testing::Test {
   LevelDbStorage& Group(std::size_t group) { return **host_->groups.at(group); }
   void Write(std::size_t group, std::size_t bytes = 100) {
     const std::uint64_t seq = batches_[group].size() + 1;
-    Group(group).Write(batches_[group].emplace_back(AcceptSlots(seq, seq, bytes)), PersistSeq{seq});
+    Write(group, AcceptSlots(seq, seq, bytes));
+  }
+  void Write(std::size_t group, const Batch& batch) {
+    batches_[group].push_back(batch);
+    Group(group).Write(batch, PersistSeq{batches_[group].size()});
   }
   bool Commit(std::size_t group, std::size_t bytes = 100) {
     Write(group, bytes);
+    return AwaitDurable(group);
+  }
+  bool Commit(std::size_t group, const Batch& batch) {
+    Write(group, batch);
+    return AwaitDurable(group);
+  }
+  bool AwaitDurable(std::size_t group) {
     const EventLog& events = events_[group];
     EXPECT_TRUE(loop_.RunUntil(
         [&] { return events.failed() || events.durable().value() == batches_[group].size(); }));
@@ -210,6 +222,119 @@ TEST_F(JournalTest, H1_ABadRecordInTheMiddleHarmsOnlyItsGroup) {
   Kill();
   SpoilLastVoteIn("2");
   Expect({"damaged", "1"});
+}
+
+// The first group is opened as a host opens it.
+class JournalGapTest : public JournalTest {
+ protected:
+  void LoseRecordWith(const std::string& slot) {
+    ASSERT_TRUE(Commit(1));  // so that it is not the last record
+    Kill();
+    SpoilLastVoteIn(slot);
+    share_ = detail::ReadJournal(journal_)->shares.at(
+        detail::ShareId{ReadIdentity(first_)->journal_share});
+  }
+  Status Open() {
+    disk_.reset();
+    StorageOptions options = SmallFiles();
+    options.heals = true;
+    options.journal_share = &share_;
+    auto opened = OpenNode(first_, loop_.post(), breaking_, options);
+    if (!opened) return opened.error();
+    disk_ = *std::move(opened);
+    state_ = *disk_->Recover();
+    return Status::Ok();
+  }
+  // Of each chosen slot: its number, or "-" if it is lost.
+  std::string Chosen() {
+    std::string slots;
+    const Content whole = ExpectedAfter(batches_[0], state_.persisted);
+    for (Slot slot{1}; slot <= state_.chosen_prefix; ++slot) {
+      const auto read = disk_->ReadChosen(slot, slot, 1);
+      EXPECT_TRUE(read ? read->front() == whole.chosen.at(slot.value() - 1)
+                       : read.error().code() == ErrorCode::kDamaged);
+      slots += read ? ShortText(slot) : "-";
+    }
+    return slots;
+  }
+
+  detail::JournalShare share_;
+  std::unique_ptr<LevelDbStorage> disk_;
+  DurableState state_;
+};
+
+TEST_F(JournalGapTest, H1_OnlySlotsThatTheLostBatchCouldHaveWrittenAreLost) {
+  Start();
+  for (int i = 0; i < 6; ++i) ASSERT_TRUE(Commit(0));
+  LoseRecordWith("3");
+  for (int starts = 0; starts < 2; ++starts) {
+    ASSERT_EQ(Open(), Status::Ok());
+    EXPECT_EQ(Chosen(), "1--45");
+    EXPECT_EQ(state_.accepted, ExpectedAfter(batches_[0], PersistSeq{6}).state.accepted);
+    EXPECT_EQ(state_.persisted, PersistSeq{6});
+    EXPECT_FALSE(disk_->IsInDoubt());
+  }
+}
+
+TEST_F(JournalGapTest, C1_ALaterMarkDoesNotChooseAVoteThatTheLostBatchHasReplaced) {
+  Start();
+  ASSERT_TRUE(Commit(0, 40'000));  // the losing vote is in the database
+  ASSERT_TRUE(Commit(0, {AcceptedRecord{Slot{1}, BallotOf(2), EntryOf("winner of slot one")}}));
+  ASSERT_TRUE(Commit(0, Batch{ChosenMarkRecord{Slot{1}}}));
+  LoseRecordWith("one");
+  ASSERT_EQ(Open(), Status::Ok());
+  EXPECT_EQ(Chosen(), "-");
+  EXPECT_EQ(state_.log_bytes, 0U);
+}
+
+TEST_F(JournalGapTest, A1_ALostPromiseAndALostBallotComeBack) {
+  Start();
+  ASSERT_TRUE(
+      Commit(0, {LearnedRecord{Slot{1}, EntryOf("entry of slot one")}, ChosenMarkRecord{Slot{1}},
+                 BallotUsedRecord{BallotOf(7)}, PromisedRecord{BallotOf(8)}}));
+  LoseRecordWith("one");
+  ASSERT_EQ(Open(), Status::Ok());
+  EXPECT_EQ(state_.ballot_used, BallotOf(7));
+  EXPECT_EQ(state_.promised, BallotOf(8));
+  EXPECT_EQ(Chosen(), "-");
+  EXPECT_FALSE(disk_->IsInDoubt());
+}
+
+TEST_F(JournalGapTest, N2_ALostVoteAboveTheCommitIndexRaisesADoubtBeforeTheLogChanges) {
+  Start();
+  ASSERT_TRUE(Commit(0) && Commit(0) && Commit(0));
+  LoseRecordWith("3");
+  const std::string doubt = detail::DoubtPath(first_);
+  breaking_.broken = doubt.c_str();
+  EXPECT_FALSE(Open().ok());
+  breaking_.broken = "none";
+  ASSERT_EQ(Open(), Status::Ok());
+  EXPECT_EQ(Chosen(), "1-");
+  EXPECT_TRUE(disk_->IsInDoubt() && *detail::HasMissedVotes(first_));
+}
+
+TEST_F(JournalGapTest, N2_WithoutAHeadAnyGapRaisesADoubt) {
+  Start();
+  for (int i = 0; i < 5; ++i) ASSERT_TRUE(Commit(0));
+  LoseRecordWith("3");
+  share_.head.reset();
+  ASSERT_EQ(Open(), Status::Ok());
+  EXPECT_EQ(Chosen(), "1--4");
+  EXPECT_TRUE(disk_->IsInDoubt());
+}
+
+TEST_F(JournalGapTest, H1_AnIdleGroupFlushesAndSoLosesNothing) {
+  Start([](auto& options) { options.idle_time = milliseconds{1}; });
+  ASSERT_TRUE(Commit(0));
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds{30};
+  while (!host_->journal->SharesOf(kIdentity.cluster).begin()->second.batches.empty()) {
+    ASSERT_LT(std::chrono::steady_clock::now(), end);
+    std::this_thread::yield();
+  }
+  ASSERT_TRUE(Commit(1, Batch{PromisedRecord{BallotOf(1)}}));
+  Kill();
+  SpoilLastVoteIn("1");
+  Expect({"1", "1"});
 }
 
 TEST_F(JournalTest, H1_ARunningJournalIsWrittenAnewFromMemory) {

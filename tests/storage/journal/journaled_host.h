@@ -22,6 +22,7 @@ struct JournaledHost {
       : files(on),
         options{.folder = root + "/journal",
                 .generation_bytes = 16 * 1024,
+                .idle_time = std::chrono::hours{1},
                 .anchor_interval = std::chrono::hours{1}},
         content(detail::ReadJournal(options.folder)) {
     for (std::size_t i = 0; i < count; ++i)

@@ -1,11 +1,43 @@
-#include "sim/groups/shared_journal.h"
+#include "sim/world/shared_journal.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/core/journal_gaps.h"
 
 namespace paxos::sim::detail {
+namespace {
+
+using storage::detail::JournalShare;
+using storage::detail::PatchedTail;
+
+bool HasBatch(const JournalShare& share, PersistSeq seq) {
+  return std::ranges::count(share.batches, seq, &storage::detail::JournaledBatch::seq) > 0;
+}
+
+// `safe` are the chosen slots that no lost batch could have written.
+void JudgeChosenSlots(const PatchedTail& tail, const DiskImage& whole, std::set<Slot> safe) {
+  PAXOS_CHECK("C1", tail.head.chosen_prefix <= whole.chosen_prefix(), tail.head.chosen_prefix);
+  for (const AcceptedEntry& stored : tail.slots) {
+    safe.erase(stored.slot);
+    if (stored.slot > tail.head.chosen_prefix) continue;
+    PAXOS_CHECK("C1", stored.entry == whole.Find(stored.slot)->entry, stored.slot);
+  }
+  PAXOS_CHECK("H1", safe.empty(), safe.size());
+}
+
+void JudgeHeadAndVotes(const PatchedTail& tail, const DurableState& whole) {
+  PAXOS_CHECK("A1", tail.head.promised == whole.promised, tail.head.promised);
+  PAXOS_CHECK("P0", tail.head.ballot_used == whole.ballot_used, tail.head.ballot_used);
+  PAXOS_CHECK("K2", tail.head.chosen_prefix == whole.chosen_prefix, tail.head.chosen_prefix);
+  std::vector<AcceptedEntry> votes = tail.slots;
+  std::erase_if(votes, [&](const auto& each) { return each.slot <= whole.chosen_prefix; });
+  PAXOS_CHECK("N2", tail.may_lack_votes == (votes != whole.accepted), tail.may_lack_votes);
+}
+
+}  // namespace
 
 void SharedJournal::Start() {
   for (Group& group : groups_)
@@ -21,7 +53,7 @@ void SharedJournal::Attach(Group& group) {
   group.written = group.reported = group.database;
   group.batches.resize(group.database.persisted().value());
   group.hangs = has_damage_ && random_.Chance(1, 5);
-  group.may_be_refused = group.may_doubt = false;
+  group.may_be_refused = group.may_doubt = group.may_have_gap = group.may_lack_head = false;
   writer_.Attach(group.id, {.last = group.database.persisted()});
   const auto to_journal = [this, &group](auto batch) { writer_.Add(group.id, std::move(batch)); };
   const auto to_database = [&group](const auto& batches) {
@@ -118,6 +150,10 @@ void SharedJournal::Crash() {
   if (syncing_ && random_.Chance(1, 2)) StepJournal();
   auto content = ReadWithDamage().value_or(storage::detail::JournalContent{});
   for (Group& group : groups_) {
+    if (has_damage_ && content.shares.contains(group.id) && random_.Chance(1, 8)) {
+      content.shares.at(group.id).head.reset();
+      group.may_lack_head = true;
+    }
     group.log.reset();
     group.flushing.clear();
     if (has_damage_ && random_.Chance(1, 5)) continue;  // its directory cannot be opened now
@@ -141,7 +177,8 @@ Result<storage::detail::JournalContent> SharedJournal::ReadWithDamage() {
     for (Group& group : groups_) {
       const auto share = record.shares.find(group.id);
       const bool has_votes = share != record.shares.end() && !share->second.batches.empty();
-      group.may_be_refused |= is_lost && (has_votes || record.number == first);
+      group.may_be_refused |= is_lost && record.number == first;
+      group.may_have_gap |= is_lost && has_votes;
       group.may_doubt |= ends_badly || lost > 1;
     }
   }
@@ -151,22 +188,52 @@ Result<storage::detail::JournalContent> SharedJournal::ReadWithDamage() {
 
 void SharedJournal::Replay(Group& group, const storage::detail::JournalShares& shares) {
   const auto share = shares.find(group.id);
-  const auto batches = share != shares.end()
-                           ? BatchesToReplay(share->second, group.database.persisted())
-                           : Status(ErrorCode::kDamaged, "it has no share");
-  PAXOS_CHECK("H1", batches.has_value() || group.may_be_refused, group.id);
-  counts_.refused += batches ? 0 : 1;
-  if (!batches) return;
-  for (const storage::NumberedBatch& batch : *batches) {
-    const storage::NumberedBatch& written = group.batches.at(group.database.persisted().value());
-    PAXOS_CHECK("A1", batch.records == written.records && !written.naming, batch.seq);
-    Apply(batch, group.database);
+  if (share == shares.end()) {
+    PAXOS_CHECK("H1", group.may_be_refused, group.id);
+    ++counts_.refused;
+    return;
+  }
+  if (const auto batches = BatchesToReplay(share->second, group.database.persisted())) {
+    for (const storage::NumberedBatch& batch : *batches) {
+      const storage::NumberedBatch& written = group.batches.at(group.database.persisted().value());
+      PAXOS_CHECK("A1", batch.records == written.records && !written.naming, batch.seq);
+      Apply(batch, group.database);
+    }
+    counts_.replayed += batches->empty() ? 0 : 1;
+  } else {
+    ReplayWithGaps(group, share->second);
   }
   const bool doubts = share->second.is_in_doubt;
   PAXOS_CHECK("N2", !doubts || group.may_doubt, group.id);
   PAXOS_CHECK("D1", doubts || group.database.persisted() >= group.reported.persisted(), group.id);
-  counts_.replayed += batches->empty() ? 0 : 1;
   counts_.in_doubt += doubts ? 1 : 0;
+}
+
+// The database then gets the lost batches too, as if the group had healed and recovered.
+void SharedJournal::ReplayWithGaps(Group& group, const JournalShare& share) {
+  PAXOS_CHECK("H1", group.may_have_gap, group.id);
+  const PatchedTail tail = ReplayPastGaps(share, group.database.ToDurableState());
+  DiskImage& whole = group.database;
+  std::set<Slot> safe;
+  std::set<Slot> written;  // since the last lost batch
+  for (const AcceptedEntry& vote : whole.ToDurableState().accepted) written.insert(vote.slot);
+  while (whole.persisted() < share.last) {
+    const storage::NumberedBatch& batch = group.batches.at(whole.persisted().value());
+    Apply(batch, whole);
+    for (const Record& record : batch.records) {
+      if (const auto* vote = std::get_if<AcceptedRecord>(&record)) written.insert(vote->slot);
+      if (const auto* learned = std::get_if<LearnedRecord>(&record)) written.insert(learned->slot);
+    }
+    if (!HasBatch(share, batch.seq)) written.clear();
+    safe.insert(written.begin(), written.upper_bound(whole.chosen_prefix()));
+  }
+  PAXOS_CHECK("N1", tail.persisted == whole.persisted(), tail.persisted);
+  JudgeChosenSlots(tail, whole, safe);
+  if (share.head)
+    JudgeHeadAndVotes(tail, whole.ToDurableState());
+  else
+    PAXOS_CHECK("N2", group.may_lack_head && tail.may_lack_votes, group.id);
+  ++(tail.may_lack_votes ? counts_.in_doubt : counts_.healed);
 }
 
 }  // namespace paxos::sim::detail

@@ -1,6 +1,5 @@
 // The disk of a machine with several groups: one journal, and a database for each group. Its owner
-// says when syncs end. Each group's log is judged against a DiskImage, as world/journal_run.h
-// lists.
+// says when syncs end. Each group's log is judged against a DiskImage, as journal_run.h lists.
 #pragma once
 
 #include <array>
@@ -31,6 +30,8 @@ class SharedJournal {
     bool hangs = false;  // its database
     bool may_be_refused = false;
     bool may_doubt = false;
+    bool may_have_gap = false;
+    bool may_lack_head = false;  // as in a journal of release 0.5
   };
   // With damage, a crash loses records and leaves directories that cannot be opened, and some
   // databases hang from the start.
@@ -66,6 +67,7 @@ class SharedJournal {
   void Attach(Group& group);
   Result<storage::detail::JournalContent> ReadWithDamage();
   void Replay(Group& group, const storage::detail::JournalShares& shares);
+  void ReplayWithGaps(Group& group, const storage::detail::JournalShare& share);
 
   Random& random_;
   bool has_damage_;
