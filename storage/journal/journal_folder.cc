@@ -106,7 +106,17 @@ Status JournalFolder::BeginGeneration(const JournalRecord& first) {
   db_.reset(db);
   if (status.ok()) status = Append(first);
   first_bytes_ = bytes_;
-  return status.ok() ? ReplaceAnchor(first.number) : status;
+  if (status.ok()) status = ReplaceAnchor(first.number);
+  if (!status.ok()) RemoveIfUnanchored(first.number);
+  return status;
+}
+
+// It may have filled the disk, and the next start needs room before it gets to remove anything.
+void JournalFolder::RemoveIfUnanchored(std::uint64_t generation) {
+  db_.reset();
+  const Result<Anchor> anchor = ReadAnchor(path_ + "/anchor");
+  if (anchor && anchor->persisted.value() < generation)
+    static_cast<void>(RemoveFolder(path_ + "/" + std::to_string(generation)));
 }
 
 Status JournalFolder::Append(const JournalRecord& record) {

@@ -40,6 +40,7 @@ class JournalFolder {
   [[nodiscard]] std::uint64_t appended_bytes() const { return bytes_ - first_bytes_; }
 
  private:
+  void RemoveIfUnanchored(std::uint64_t generation);
   Status OpenAnchor();
   Status ReplaceAnchor(std::uint64_t number);
   Status RemoveOtherGenerations();

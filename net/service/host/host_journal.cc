@@ -13,6 +13,8 @@
 
 namespace paxos::service::detail {
 
+using paxos::detail::MutexLock;
+using storage::detail::Journal;
 using storage::detail::JournalShare;
 using storage::detail::JournalShares;
 using storage::detail::ShareId;
@@ -32,17 +34,34 @@ Status HostJournal::Open(std::function<void(const Status&)> on_failure) {
                                  ShortText(share.cluster) +
                                  ", until its directory is here and can be opened");
   if (!options_.has_journal && content->last_number == 0) return Status::Ok();
-  auto opened = storage::detail::Journal::Open({.folder = folder,
-                                                .free_bytes_min = options_.free_bytes_min,
-                                                .on_failure = std::move(on_failure)},
-                                               *std::move(content));
-  if (!opened && opened.error().reason() != ErrorReason::kDiskFull) return opened.error();
-  if (opened)
-    journal_ = *std::move(opened);
-  else
-    lacks_room_ = opened.error().WithMessage(opened.error().message() +
-                                             ". Make room, and open the host again");
-  return Status::Ok();
+  on_failure_ = std::move(on_failure);
+  {
+    const MutexLock lock(mutex_);
+    postponed_ = *std::move(content);
+  }
+  const Status begun = OpenIfPostponed();
+  return begun.reason() == ErrorReason::kDiskFull ? Status::Ok() : begun;
+}
+
+Status HostJournal::OpenIfPostponed() {
+  const MutexLock lock(mutex_);
+  if (!postponed_) return Status::Ok();
+  auto journal = Journal::Open({.folder = directory_.JournalPath(),
+                                .free_bytes_min = options_.free_bytes_min,
+                                .on_failure = on_failure_},
+                               *postponed_);
+  if (!journal) {
+    ++postponed_->last_number;  // the failed try may have anchored a generation with its number
+    return unopened_ = journal.error();
+  }
+  journal_ = *std::move(journal);
+  postponed_.reset();
+  return unopened_ = Status::Ok();
+}
+
+Journal* HostJournal::opened() const {
+  const MutexLock lock(mutex_);
+  return journal_.get();
 }
 
 // A replay mostly waits for syncs, so several run at a time.
@@ -67,7 +86,8 @@ void HostJournal::ReplayAll(JournalShares& shares, const std::vector<std::string
 }
 
 Status HostJournal::Outcome() const {
-  if (!journal_) return lacks_room_;
+  const MutexLock lock(mutex_);
+  if (!journal_) return unopened_;
   if (Status failure = journal_->failure(); !failure.ok()) return failure;
   const Result<std::vector<std::string>> groups = directory_.List();
   if (!groups) return groups.error();
@@ -149,16 +169,23 @@ Result<PersistSeq> HostJournal::OpenOnce(const std::string& group,
 }
 
 Status HostJournal::Replay(const std::string& group) {
-  if (!journal_ || !IdentityOf(group)) return lacks_room_;  // Join may make the directory
-  JournalShares shares = journal_->SharesOf(ClusterIdOf(group));
+  if (Status begun = OpenIfPostponed(); !begun.ok()) return begun;
+  const Journal* const journal = opened();
+  if (journal == nullptr || !IdentityOf(group)) return Status::Ok();  // Join may make the directory
+  JournalShares shares = journal->SharesOf(ClusterIdOf(group));
   Status replayed = ReplayFrom(shares, group);
   if (replayed.ok()) Forget(group);
   return replayed;
 }
 
 void HostJournal::Forget(const std::string& group) {
+  const ClusterId cluster = ClusterIdOf(group);
+  const MutexLock lock(mutex_);
+  if (postponed_)
+    std::erase_if(postponed_->shares,
+                  [&](const auto& each) { return each.second.cluster == cluster; });
   if (!journal_) return;
-  for (const auto& [id, share] : journal_->SharesOf(ClusterIdOf(group))) journal_->Forget(id);
+  for (const auto& [id, share] : journal_->SharesOf(cluster)) journal_->Forget(id);
 }
 
 // By its path's words, since the directory may be a link to another disk.

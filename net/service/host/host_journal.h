@@ -4,10 +4,12 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "net/service/host.h"
 #include "net/service/host/directory.h"
+#include "paxos/threads.h"
 #include "storage/identity.h"
 #include "storage/journal/journal.h"
 
@@ -19,7 +21,9 @@ class HostJournal {
   HostJournal(const HostOptions& options, const HostDirectory& directory)
       : options_(options), directory_(directory) {}
 
-  // Replays every group. One that cannot be opened is logged, and keeps its share.
+  // Replays every group. One that cannot be opened is logged, and keeps its share. If the disk
+  // has no room for the journal, groups can be deleted, but none starts until OpenIfPostponed
+  // works.
   Status Open(std::function<void(const Status&)> on_failure);
   // Why the first of those could not.
   [[nodiscard]] const Status& unreplayed() const { return unreplayed_; }
@@ -27,16 +31,20 @@ class HostJournal {
   [[nodiscard]] Status Outcome() const;
 
   // ---- from any thread, for a group that is taken and does not run
+  // Tries again to open a journal for which there was no room.
+  Status OpenIfPostponed();
   // Replays the share that a failure has left, if there is one.
   Status Replay(const std::string& group);
   // Its directory is deleted, or has all.
   void Forget(const std::string& group);
   // Null if groups are not to attach.
   [[nodiscard]] storage::detail::Journal* for_groups() const {
-    return options_.has_journal ? journal_.get() : nullptr;
+    return options_.has_journal ? opened() : nullptr;
   }
 
  private:
+  // Null until it is open. Then it stays.
+  [[nodiscard]] storage::detail::Journal* opened() const;
   [[nodiscard]] Result<storage::Identity> IdentityOf(const std::string& group) const;
   Status SetAsideIfUnneeded(const Status& damage, const std::vector<std::string>& groups) const;
   // Leaves the shares that are still needed.
@@ -50,8 +58,12 @@ class HostJournal {
   const Log log_ = WithoutExceptions(options_.log);
   const HostDirectory& directory_;
   Status unreplayed_;
-  Status lacks_room_;  // to open the journal. Groups can then be deleted, but not started
-  std::unique_ptr<storage::detail::Journal> journal_;
+  std::function<void(const Status&)> on_failure_;
+  mutable paxos::detail::Mutex mutex_;
+  // What the journal is to begin with, until it is open, and why the last try has failed.
+  std::optional<storage::detail::JournalContent> postponed_ PAXOS_GUARDED_BY(mutex_);
+  Status unopened_ PAXOS_GUARDED_BY(mutex_);
+  std::unique_ptr<storage::detail::Journal> journal_ PAXOS_GUARDED_BY(mutex_);
 };
 
 // For who reads a group's directory without its host. None: the directory names no share, or its

@@ -39,7 +39,11 @@ Result<ServiceOptions> Launcher::Take(const std::string& group, const ServiceOpt
   for (const Status& checked : {CheckMayWait(), CheckGroupName(group), CheckLeftToHost(given)})
     if (!checked.ok()) return checked.WithoutEffect();
   HostGroups::CheckRoom check_room;
-  if (use == Use::kServer) check_room = std::bind_front(&HostNetwork::MakeRoomFor, &host_.network);
+  if (use == Use::kServer) {
+    if (Status opened = host_.journal.OpenIfPostponed(); !opened.ok())
+      return opened.WithoutEffect();
+    check_room = std::bind_front(&HostNetwork::MakeRoomFor, &host_.network);
+  }
   ServiceOptions options = OptionsOf(group, given);
   auto hosted = host_.groups.Take(
       group,

@@ -180,6 +180,19 @@ TEST_F(HostJournalTest, D2_AFailedJournalEndsTheHostAndLosesNothing) {
   EXPECT_EQ(StartAndAdd("one"), "5");
 }
 
+TEST_F(HostJournalTest, AHostThatOpensOnAFullDiskStartsItsGroupsOnceThereIsRoom) {
+  fs::rename(host_ / "groups/two/anchor", folder_ / "anchor");  // so its share is kept
+  fs::create_symlink("/dev/full", journal_ / "anchor.new");
+  for (int tries = 0; tries < 2; ++tries)
+    EXPECT_EQ(StartGroup('a', "one").reason(), ErrorReason::kDiskFull);
+  EXPECT_EQ(HostOf('a').Delete("two"), Status::Ok());
+  fs::remove(journal_ / "anchor.new");
+  EXPECT_EQ(StartAndAdd("one"), "4");
+  EXPECT_NE(storage::ReadIdentity(one_)->journal_share, 0U);
+  Close();
+  EXPECT_FALSE(fs::exists(journal_));
+}
+
 TEST_F(HostJournalTest, SmallFilesReachTheDirectoryAtTheStop) {
   FoundGroup("three", "ab");
   for (const char host : {'a', 'b'}) ASSERT_TRUE(At(host, "three").Call("add").get());

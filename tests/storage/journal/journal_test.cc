@@ -394,6 +394,18 @@ TEST_F(JournalTest, D2_AFailedJournalEndsAllGroupsWhichThenFlushFromMemory) {
   Expect({"2", "1"});
 }
 
+TEST_F(JournalTest, D2_AGenerationThatCannotBeFinishedTakesNoRoom) {
+  Start();
+  const std::string draft = journal_ + "/anchor.new";
+  breaking_.broken = draft.c_str();
+  for (int i = 0; i < 20 && Commit(0, 5000);) ++i;
+  ASSERT_TRUE(events_[0].failed());
+  Kill();
+  const auto is_generation = [](const auto& each) { return each.is_directory(); };
+  EXPECT_EQ(std::count_if(fs::directory_iterator(journal_), {}, is_generation), 1);
+  EXPECT_TRUE(fs::exists(journal_ + "/1"));
+}
+
 TEST_F(JournalTest, D2_ItKeepsTheReserveOfTheDisk) {
   Start([](auto& options) {
     options.free_bytes_min = std::uint64_t{1} << 60;
