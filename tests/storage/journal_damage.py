@@ -80,6 +80,10 @@ def come_back_to_one(cluster: Hosts, victim: Host) -> dict[str, str]:
     """Only the host that has missed calls is running."""
     start_damaged(victim)
     outcomes = outcomes_on(victim)
+    # A replica that has lost a batch may need slots of the host that is down, as one in doubt does.
+    for group in re.findall(r"(\S+): the disk is damaged", victim.log.read_text(errors="replace")):
+        if outcomes[group] == "harmless":
+            outcomes[group] = "healed"
     for group, told in cluster.outcomes().items():
         if outcomes[group] == "harmless":
             check_ledger(group, cluster.client.order("ask", group)[0], told)
