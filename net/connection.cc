@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "net/clock.h"
 #include "net/frame_input.h"
 #include "net/peers/hello.h"
 #include "net/runtime.h"
@@ -91,7 +92,7 @@ struct Connection::Frames final : StreamHandler,
 };
 
 Connection::Connection(Runtime& runtime, int fd, const ConnectionOptions& options)
-    : options_(options), frames_(std::make_shared<Frames>(runtime, *this)) {
+    : options_(options), began_(Now()), frames_(std::make_shared<Frames>(runtime, *this)) {
   frames_->socket = SocketStream::Open(runtime, fd, StreamOptionsOf(options));
   frames_->stream = frames_->socket.get();
   socket().LimitReads(kGreetingReadBytes);
@@ -100,7 +101,7 @@ Connection::Connection(Runtime& runtime, int fd, const ConnectionOptions& option
 
 Connection::Connection(Runtime& runtime, std::shared_ptr<detail::ChannelHandle> handle,
                        std::shared_ptr<const Tls> tls, const ConnectionOptions& options)
-    : options_(options), frames_(std::make_shared<Frames>(runtime, *this)) {
+    : options_(options), began_(Now()), frames_(std::make_shared<Frames>(runtime, *this)) {
   frames_->channel = std::make_shared<detail::Channel>(runtime, std::move(handle), std::move(tls),
                                                        StreamOptionsOf(options));
   frames_->stream = frames_->channel.get();

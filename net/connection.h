@@ -125,6 +125,8 @@ class Connection {
 
   [[nodiscard]] bool is_open() const;
   [[nodiscard]] std::size_t queued_bytes() const;
+  // When this object was made. Whatever answers our hello was said later.
+  [[nodiscard]] Instant began() const { return began_; }
   // "127.0.0.1:40312", for logs.
   [[nodiscard]] const std::string& remote() const;
   // These two are known from the first frame on.
@@ -149,6 +151,7 @@ class Connection {
   bool EndItem(std::size_t begin);
 
   const ConnectionOptions options_;
+  const Instant began_;
   std::shared_ptr<Frames> frames_;
   bool sends_batches_ = false;
 };

@@ -187,15 +187,19 @@ std::vector<NodeId> TcpTransport::Guests() const { return table_.Guests(); }
 
 // It has not judged our hello yet: it may remember more of this disk than we do [N1], or be a
 // process that has ended long ago. Where members change, it may also have meant the member that had
-// this address before, and then its link to this node must stay.
+// this address before. So a link that exists must stay until the verdict has come.
 void TcpTransport::OnConnection(std::unique_ptr<Connection> connection, const Hello& theirs) {
-  if (table_.MembersMayChange()) return arrivals_.Add(std::move(connection), theirs.node);
+  const auto peer = table_.peers.find(theirs.node);
+  const bool has_link = peer != table_.peers.end() && peer->second.link != nullptr;
+  if (has_link || table_.MembersMayChange())
+    return arrivals_.Add(std::move(connection), theirs.node);
   Link(theirs.node, std::move(connection));
 }
 
 void TcpTransport::OnArrived(std::unique_ptr<Connection> connection, const Hello& theirs) {
   if (!installation_.NoteIfStranger(theirs).ok()) return;
-  if (HasCrossedOurDial(theirs) || !hellos_.CheckRoomFor(theirs.node).ok()) return;
+  if (IsOvertaken(*connection, theirs) || HasCrossedOurDial(*connection, theirs)) return;
+  if (!hellos_.CheckRoomFor(theirs.node).ok()) return;
   Link(theirs.node, std::move(connection));
   if (const auto& dialer = table_.peers.at(theirs.node).dialer) dialer->Stop();
   // [N3] This node may have learned its id since it answered the first hello.
@@ -204,20 +208,35 @@ void TcpTransport::OnArrived(std::unique_ptr<Connection> connection, const Hello
   OnConfirmed(theirs.node, theirs);
 }
 
+// [N1] The hello that ends a greeting shows only that its process lived at some time after the
+// connection began. If another process was met since then, either may be the newer one. Taken for
+// the newer one, a dead process would have the living one refused for ever. So the connection is
+// dropped, and a process that lives is dialed or dials again.
+bool TcpTransport::IsOvertaken(const Connection& connection, const Hello& theirs) const {
+  const auto found = table_.peers.find(theirs.node);
+  if (found == table_.peers.end()) return false;
+  const Peer& peer = found->second;
+  if (!peer.greeted) return false;
+  if (peer.greeted->start_nonce != theirs.start_nonce) return connection.began() <= peer.met_at;
+  // A process dials again only when it has given up its earlier connection.
+  return peer.is_up && !peer.dialed_at && connection.began() < peer.link->connection().began();
+}
+
 // If two nodes have dialed each other at once, both keep the connection of the lower id. The higher
 // one waits after it has lost a link, so what comes from it sooner was begun before this link.
-bool TcpTransport::HasCrossedOurDial(const Hello& theirs) const {
+bool TcpTransport::HasCrossedOurDial(const Connection& connection, const Hello& theirs) const {
   const auto found = table_.peers.find(theirs.node);
   if (found == table_.peers.end() || theirs.node < options_.self) return false;
   const Peer& peer = found->second;
-  return peer.dialed_at && Now() - *peer.dialed_at < options_.dial_lower_after && peer.greeted &&
-         peer.greeted->start_nonce == theirs.start_nonce;
+  return peer.dialed_at && connection.began() - *peer.dialed_at < options_.dial_lower_after &&
+         peer.greeted && peer.greeted->start_nonce == theirs.start_nonce;
 }
 
 // It answered a hello that it has accepted; now it hears that we accept its own. If it is another
 // node than was dialed, that one is still looked for.
 void TcpTransport::OnDialed(NodeId id, std::unique_ptr<Connection> connection,
                             const Hello& theirs) {
+  if (IsOvertaken(*connection, theirs)) return table_.peers.at(id).dialer->Begin();
   hellos_.SendOurs(*connection, theirs.levels);
   if (theirs.node != id) table_.peers.at(id).dialer->Begin();
   Link(theirs.node, std::move(connection));
@@ -230,10 +249,12 @@ void TcpTransport::OnConfirmed(NodeId id, const Hello& theirs) {
   if (const Status same = installation_.NoteIfStranger(theirs); !same.ok())
     return peer.link->connection().Close(same);
   if (CloseIfOfAnotherHost(id)) return;
+  if (!peer.greeted || peer.greeted->start_nonce != theirs.start_nonce) peer.met_at = Now();
   peer.greeted = theirs;
   if (installation_.MayWitness(id)) peer.known.Note(theirs);
   hellos_.OnConfirmed(id, theirs);
   peer.refusal = Status::Ok();
+  peer.late_warning.reset();
   peer.troubles.Forget();
   outbox_.spares().Reconsider();
   table_.events->OnPeerLevels(id, theirs.levels);

@@ -60,7 +60,8 @@ class PeerEvents {
   // that brings less is refused.
   [[nodiscard]] virtual PersistSeq Remembered(NodeId peer) const = 0;
 
-  // For logs: no link to `peer` because a hello was refused, by it or by us. Tried again.
+  // For logs: no link to `peer` because a hello was refused, by it or by us. Tried again. A hello
+  // that may only have come late is told if there is still no link after 3 s.
   virtual void OnHelloRefused(NodeId peer, const Status& why) = 0;
   // For logs: no link to `peer` for any other reason: it cannot be reached, its name is not known,
   // it has not dialed this node, or the link ended. Told once for each reason, until there is a
@@ -240,7 +241,8 @@ class TcpTransport final : public Transport,
   [[nodiscard]] ConnectionOptions MakeConnectionOptions() const;
   void Link(NodeId id, std::unique_ptr<Connection> connection);
   void LinkDown(NodeId id);
-  [[nodiscard]] bool HasCrossedOurDial(const Hello& theirs) const;
+  [[nodiscard]] bool IsOvertaken(const Connection& connection, const Hello& theirs) const;
+  [[nodiscard]] bool HasCrossedOurDial(const Connection& connection, const Hello& theirs) const;
 
   // ---- who is dialed
   void List(NodeId id, const RosterEntry& entry);

@@ -90,10 +90,11 @@ inline constexpr std::uint32_t kHelloBytesMax = 1024;
 struct KnownNode {
   PersistSeq durable{};           // the most it was ever seen to have
   std::uint64_t start_nonce = 0;  // of the process that was greeted last
-  // Of those before it. While it is linked, they must not come back.
+  // Of those before it. They must not come back, since a later process has run while they lived.
   std::set<std::uint64_t> superseded{};
 
-  // Takes in a hello that was accepted.
+  // Takes in a hello that was accepted. The order of arrival is not the order in time, so the hello
+  // of another process must answer something that was sent after the last one was noted.
   void Note(const Hello& hello);
   // Takes in a durable seq that the node was heard to have, by itself or through gossip.
   void Note(PersistSeq seen);

@@ -29,12 +29,14 @@ struct Peer {
   std::optional<RosterEntry> listed{};  // none: a guest, which is forgotten with its link
   KnownNode known{};
   std::optional<Hello> greeted{};        // its last hello that both sides accepted
+  Instant met_at{};                      // when the process of `greeted` got its first link
   std::unique_ptr<PeerDialer> dialer{};  // null: it dials us
   std::unique_ptr<PeerLink> link{};
   std::optional<Instant> dialed_at{};  // when the link came about, if this node dialed it
   bool is_up = false;  // both sides have accepted each other's hello, and the owner knows
   Status refusal{};    // the last one since there was a link; ok = none
-  News troubles{kTroubleMemory};  // told since there was a link
+  News troubles{kTroubleMemory};          // told since there was a link
+  std::unique_ptr<Timer> late_warning{};  // of a refused hello that may only have come late
 };
 
 struct PeerTable {

@@ -13,10 +13,29 @@ constexpr Duration kDialedByThen = std::chrono::seconds{3};
 // Long enough for the members to dial a node that knows none of their addresses.
 constexpr Duration kSecondOpinionAfter = std::chrono::seconds{2};
 
+// A node whose hello has only come late dials again, and has its link by then.
+constexpr Duration kLinkFollowsWithin = std::chrono::seconds{3};
+
 // [N1] One peer that remembers more than this disk holds, or saw another process with it, is
 // enough. That clusters differ is no news about who is wrong: then most peers must say so.
 bool IsAboutOurDisk(const Status& why) {
   return why.code() == ErrorCode::kDamaged || why.code() == ErrorCode::kConflict;
+}
+
+// [N1] A hello may have waited in the network, or in the queue of this node's port, while its disk
+// has grown or its process has ended. Only the refused process knows, if it still runs.
+bool MayHaveComeLate(const Hello& theirs, const Status& why, const Peer* peer) {
+  if (theirs.node == NodeId{}) return false;
+  const bool is_superseded = peer != nullptr && peer->known.superseded.contains(theirs.start_nonce);
+  return why.code() == ErrorCode::kDamaged || (why.code() == ErrorCode::kConflict && is_superseded);
+}
+
+Status WithoutBlame(const Status& why) {
+  const std::string what =
+      why.code() == ErrorCode::kDamaged
+          ? "the hello shows fewer writes than the node's disk was seen to hold"
+          : "the hello is from an earlier process of the node";
+  return {why.code(), what + ". Either it came late, or its sender stops and logs the reason"};
 }
 
 }  // namespace
@@ -30,27 +49,31 @@ void Refusals::OnListening(const Address& address) {
 void Refusals::OnGreetingFailed(const std::string& remote, const Status& why) {
   ++stats_.greetings_failed;
   const std::string host = HostOf(remote);
-  const auto peer = table_.peers.find(std::exchange(refused_, NodeId{}));
-  if (peer != table_.peers.end() && peer->second.link == nullptr)
-    return NoteRefusal(peer->first, why.Annotate("its hello from " + host));
-  if (std::exchange(is_refused_outdated_, false)) return;
+  const Hello theirs = std::exchange(refused_, std::nullopt).value_or(Hello{});
+  const auto found = table_.peers.find(theirs.node);
+  const Peer* const peer = found != table_.peers.end() ? &found->second : nullptr;
+  const bool may_be_late = MayHaveComeLate(theirs, why, peer);
+  const Status told = may_be_late ? WithoutBlame(why) : why;
+  if (peer != nullptr && peer->link == nullptr) {
+    const Status whole = told.Annotate("its hello from " + host);
+    return may_be_late ? NoteRefusalUnlessLinkFollows(theirs.node, whole)
+                       : NoteRefusal(theirs.node, whole);
+  }
+  // A linked peer still dials this address for the member that this node replaces. What it writes
+  // meanwhile makes its hello look like that of an old disk.
+  const bool is_linked =
+      peer != nullptr && peer->greeted && peer->greeted->start_nonce == theirs.start_nonce;
+  if (may_be_late && is_linked) return;
   const bool is_port_check = why.code() == ErrorCode::kUnavailable;
-  if (!is_port_check && strangers_.Hear(Now(), host + ": " + why.ToString()))
-    table_.events->OnStranger(remote, why);
+  if (!is_port_check && strangers_.Hear(Now(), host + ": " + told.ToString()))
+    table_.events->OnStranger(remote, told);
 }
 
-// A linked peer still dials this address for the member that this node replaces. What it writes
-// meanwhile makes its hello look like that of an old disk.
-void Refusals::OnHelloRefused(const Hello& theirs, const Status& why) {
-  refused_ = theirs.node;
-  const auto peer = table_.peers.find(theirs.node);
-  is_refused_outdated_ = why.code() == ErrorCode::kDamaged && peer != table_.peers.end() &&
-                         peer->second.link != nullptr && peer->second.greeted &&
-                         peer->second.greeted->start_nonce == theirs.start_nonce;
-}
+void Refusals::OnHelloRefused(const Hello& theirs, const Status& /*why*/) { refused_ = theirs; }
 
 void Refusals::OnDialRefused(NodeId id, DialFailure how, const Status& why) {
   if (how == DialFailure::kTheyRefused) return OnRefusedBy(id, why);
+  if (why.code() == ErrorCode::kDamaged) return NoteRefusalUnlessLinkFollows(id, WithoutBlame(why));
   NoteRefusal(id, why);
 }
 
@@ -76,11 +99,23 @@ void Refusals::OnRefusedBy(NodeId id, const Status& why) {
 
 void Refusals::NoteRefusal(NodeId id, const Status& why) {
   ++stats_.hellos_refused;
+  Tell(id, why);
+  if (why.code() == ErrorCode::kForeign) CastOutIfForeign(why);
+}
+
+void Refusals::NoteRefusalUnlessLinkFollows(NodeId id, const Status& why) {
+  ++stats_.hellos_refused;
+  std::unique_ptr<Timer>& warning = table_.peers.at(id).late_warning;
+  if (warning != nullptr && warning->is_set()) return;
+  warning = std::make_unique<Timer>(runtime_);
+  warning->SetAfter(kLinkFollowsWithin, [this, id, why] { Tell(id, why); });
+}
+
+void Refusals::Tell(NodeId id, const Status& why) {
   Peer& peer = table_.peers.at(id);
   const bool has_changed = std::exchange(peer.refusal, why) != why;
   const bool is_news = peer.troubles.Hear(Now(), why.ToString());
   if (has_changed && is_news) table_.events->OnHelloRefused(id, why);
-  if (why.code() == ErrorCode::kForeign) CastOutIfForeign(why);
 }
 
 void Refusals::NoteTrouble(NodeId id, const Status& why) {
@@ -98,10 +133,13 @@ void Refusals::NoteWhoHasNotDialed(const Address& address) {
   }
 }
 
-// Where members change, the addresses that this node knows may have gone to another cluster.
+// Where members change, the addresses that this node knows may have gone to another cluster. A
+// refusal may be of any age, so only those that are repeated count for the second opinion.
 void Refusals::CastOutIfForeign(const Status& why) {
   if (!MostPeersAreForeign() || second_opinion_.is_set()) return;
   if (!table_.MembersMayChange()) return CastOut(why);
+  for (auto& [id, peer] : table_.peers)
+    if (peer.refusal.code() == ErrorCode::kForeign) peer.refusal = Status::Ok();
   second_opinion_.SetAfter(kSecondOpinionAfter, [this, why] {
     if (MostPeersAreForeign()) CastOut(why);
   });

@@ -14,7 +14,11 @@ class Refusals {
  public:
   // All must outlive it.
   Refusals(Runtime& runtime, PeerTable& table, TcpTransportStats& stats)
-      : table_(table), stats_(stats), first_look_(runtime), second_opinion_(runtime) {}
+      : runtime_(runtime),
+        table_(table),
+        stats_(stats),
+        first_look_(runtime),
+        second_opinion_(runtime) {}
 
   // The transport has begun to listen there.
   void OnListening(const Address& address);
@@ -31,16 +35,18 @@ class Refusals {
   static constexpr Duration kStrangerMemory = std::chrono::hours{1};
 
   void NoteRefusal(NodeId id, const Status& why);
+  void NoteRefusalUnlessLinkFollows(NodeId id, const Status& why);
+  void Tell(NodeId id, const Status& why);
   void NoteWhoHasNotDialed(const Address& address);
   void CastOut(const Status& why);
   void CastOutIfForeign(const Status& why);
   [[nodiscard]] bool MostPeersAreForeign() const;
 
+  Runtime& runtime_;
   PeerTable& table_;
   TcpTransportStats& stats_;
   bool is_cast_out_ = false;
-  NodeId refused_{};  // whose hello was refused, until OnGreetingFailed says where it came from
-  bool is_refused_outdated_ = false;  // that hello was overtaken by what its process said on a link
+  std::optional<Hello> refused_;  // until OnGreetingFailed says where it came from
   News strangers_{kStrangerMemory};
   Timer first_look_;
   Timer second_opinion_;  // on whether this node is foreign

@@ -301,6 +301,16 @@ TEST_P(ChangingPeersTest, OnlyVotersOfTheNewestMembersMakeANodeForeign) {
   EXPECT_EQ(away.cast_out, Status::Ok());
 }
 
+TEST_P(ChangingPeersTest, ARefusalThatIsNotRepeatedMakesNoNodeForeign) {
+  Host& foreign = Start(9);
+  foreign.genesis = GenesisDigest(8);
+  Host& node = Start(1);
+  node.List({&foreign});
+  ASSERT_TRUE(Run([&] { return !node.refusals.empty(); }));
+  hosts_.erase(9);
+  EXPECT_FALSE(runtime_.RunUntil([&] { return !node.cast_out.ok(); }, milliseconds{2200}));
+}
+
 INSTANTIATE_TEST_SUITE_P(Links, ChangingPeersTest, testing::Values("plain", "tls"),
                          [](const auto& test) { return test.param; });
 
