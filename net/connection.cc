@@ -52,8 +52,8 @@ struct Connection::Frames final : StreamHandler,
 
   void OnBytes(std::string_view bytes) override {
     const auto self = shared_from_this();
+    const bool is_first = std::exchange(received_bytes, received_bytes + bytes.size()) == 0;
     Status fed = input.Feed(bytes, *this);
-    const bool is_first = !std::exchange(has_heard, true);
     if (fed.ok()) return;
     stream->Close(is_first && BeginsTls(bytes) ? UnexpectedTls() : std::move(fed));
   }
@@ -85,7 +85,7 @@ struct Connection::Frames final : StreamHandler,
   Stream* stream = nullptr;  // one of these two
   Timer greeting_end;
   FrameInput input{GreetingLimits()};
-  bool has_heard = false;
+  std::uint64_t received_bytes = 0;
   std::string items{};  // they follow all that the socket has queued
   FrameType items_type{};
   std::uint32_t items_group = 0;
@@ -174,6 +174,7 @@ bool Connection::is_open() const { return frames_->stream->is_open(); }
 std::size_t Connection::queued_bytes() const {
   return frames_->stream->queued_bytes() + frames_->items.size();
 }
+std::uint64_t Connection::received_bytes() const { return frames_->received_bytes; }
 const std::string& Connection::remote() const { return frames_->stream->remote(); }
 bool Connection::is_encrypted() const { return frames_->stream->is_encrypted(); }
 std::optional<Certified> Connection::certified() const { return frames_->stream->certified(); }

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -125,6 +126,8 @@ class Connection {
 
   [[nodiscard]] bool is_open() const;
   [[nodiscard]] std::size_t queued_bytes() const;
+  // So far, also of frames that are not whole yet.
+  [[nodiscard]] std::uint64_t received_bytes() const;
   // When this object was made. Whatever answers our hello was said later.
   [[nodiscard]] Instant began() const { return began_; }
   // "127.0.0.1:40312", for logs.

@@ -33,6 +33,7 @@ TcpTransport::TcpTransport(Runtime& runtime, const TcpTransportOptions& options)
       hellos_(options_, table_, installation_),
       refusals_(runtime, table_, stats_),
       outbox_(runtime, options_, table_, stats_),
+      pings_(runtime, table_, hellos_, options.silence_max),
       arrivals_(runtime, options.greeting_time_max, *this) {
   if (options_.seed == 0) options_.seed = DrawFromSystem();
   if (options_.start_nonce == 0) options_.start_nonce = Mix(options_.seed, 0);
@@ -189,6 +190,7 @@ std::vector<NodeId> TcpTransport::Guests() const { return table_.Guests(); }
 // process that has ended long ago. Where members change, it may also have meant the member that had
 // this address before. So a link that exists must stay until the verdict has come.
 void TcpTransport::OnConnection(std::unique_ptr<Connection> connection, const Hello& theirs) {
+  pings_.OnGreeted(*connection, theirs);
   const auto peer = table_.peers.find(theirs.node);
   const bool has_link = peer != table_.peers.end() && peer->second.link != nullptr;
   if (has_link || table_.MembersMayChange())
@@ -238,6 +240,7 @@ void TcpTransport::OnDialed(NodeId id, std::unique_ptr<Connection> connection,
                             const Hello& theirs) {
   if (IsOvertaken(*connection, theirs)) return table_.peers.at(id).dialer->Begin();
   hellos_.SendOurs(*connection, theirs.levels);
+  pings_.OnGreeted(*connection, theirs);
   if (theirs.node != id) table_.peers.at(id).dialer->Begin();
   Link(theirs.node, std::move(connection));
   table_.peers.at(theirs.node).dialed_at = Now();
@@ -271,6 +274,7 @@ void TcpTransport::Link(NodeId id, std::unique_ptr<Connection> connection) {
   peer.dialed_at.reset();
   peer.link =
       std::make_unique<PeerLink>(std::move(connection), id, options_.self, options_.group, *this);
+  pings_.OnLink(*peer.link);
   LinkDown(id);
 }
 

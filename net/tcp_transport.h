@@ -26,6 +26,7 @@
 #include "net/peers/hello.h"
 #include "net/peers/hello_checks.h"
 #include "net/peers/link.h"
+#include "net/peers/link_pings.h"
 #include "net/peers/outbox.h"
 #include "net/peers/refusals.h"
 #include "net/peers/roster.h"
@@ -159,6 +160,8 @@ struct TcpTransportOptions {
   detail::SharedPort* shared_port = nullptr;
   // As in DialOptions.
   std::shared_ptr<detail::Trunks> trunks{};
+  // A direct link on which nothing comes for so long is closed. Only tests change it.
+  Duration silence_max = detail::kSilenceMax;
 };
 
 struct TcpTransportStats {
@@ -261,6 +264,7 @@ class TcpTransport final : public Transport,
   detail::HelloChecks hellos_;
   detail::Refusals refusals_;
   detail::Outbox outbox_;
+  detail::LinkPings pings_;
   Arrivals arrivals_;
   std::unique_ptr<Listener> listener_;
 };

@@ -2,15 +2,23 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "net/connection.h"
 #include "net/peers/hello.h"
+#include "net/silence.h"
 #include "paxos/core/message.h"
 
 namespace paxos::net {
+
+namespace detail {
+// The `protocol` of a hello that is a ping (link_pings.h).
+inline constexpr std::uint32_t kPingProtocol = 2;
+}  // namespace detail
 
 class PeerLinkEvents {
  public:
@@ -35,6 +43,8 @@ class PeerLink final : public ConnectionHandler {
            PeerLinkEvents& events);
 
   [[nodiscard]] Connection& connection() { return *connection_; }
+  // Internal. Null until the peer has shown that it pings.
+  [[nodiscard]] detail::Silence* silence() { return silence_ ? &*silence_ : nullptr; }
 
   // Encoded messages that are to leave later. They are lost with the link, as all that it queues.
   void Hold(std::string payload);
@@ -56,6 +66,7 @@ class PeerLink final : public ConnectionHandler {
   PeerLinkEvents& events_;
   std::vector<std::string> held_;
   std::size_t held_bytes_ = 0;
+  std::optional<detail::Silence> silence_;
 };
 
 // What a peer may send once its hello is accepted.

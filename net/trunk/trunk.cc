@@ -83,9 +83,9 @@ void Trunk::Fail(const Status& why) {
   RingAll();
 }
 
-bool Trunk::is_unused() const {
+std::size_t Trunk::channels() const {
   const MutexLock lock(mutex_);
-  return channels_.channels() == 0;
+  return channels_.channels();
 }
 
 void Trunk::RingAll() {

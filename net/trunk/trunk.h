@@ -49,7 +49,10 @@ class Trunk {
   std::optional<ChannelId> Open(ClusterId cluster);
   // Later channels need another trunk.
   void Retire() { is_retired_ = true; }
-  [[nodiscard]] bool is_retired() const { return is_retired_; }
+  // The other side is slow to answer, or does not. Later channels need another trunk meanwhile.
+  void MarkUnanswered() { is_unanswered_ = true; }
+  void MarkAnswered() { is_unanswered_ = false; }
+  [[nodiscard]] bool takes_channels() const { return !is_retired_ && !is_unanswered_; }
 
   // ---- for the socket
   // `output` is rung when there is a frame to take.
@@ -61,7 +64,7 @@ class Trunk {
   void OnPings(Pings pings);
   // Each channel ends with `why`, after the bytes that have come for it.
   void Fail(const Status& why);
-  [[nodiscard]] bool is_unused() const;
+  [[nodiscard]] std::size_t channels() const;
 
  private:
   friend class ChannelHandle;
@@ -70,6 +73,7 @@ class Trunk {
   void UnlockAndRing(std::unique_lock<std::mutex>& lock) PAXOS_REQUIRES(mutex_);
 
   std::atomic<bool> is_retired_ = false;
+  std::atomic<bool> is_unanswered_ = false;
   mutable paxos::detail::Mutex mutex_;
   Multiplexer channels_ PAXOS_GUARDED_BY(mutex_);
   std::map<ChannelId, std::shared_ptr<Bell>> bells_ PAXOS_GUARDED_BY(mutex_);

@@ -10,8 +10,12 @@ namespace {
 
 constexpr Duration kBetweenRedials = std::chrono::milliseconds{100};
 constexpr std::int64_t kTicksOfMissedPings = 5;
-// A proxy may keep a connection that leads nowhere.
-constexpr Duration kTrunkSilenceMax = std::chrono::seconds{10};
+// With the default silence, a probe leaves each second, and its answer is late after 2 s.
+constexpr int kProbesPerSilence = 10;
+constexpr int kLateAnswersPerSilence = 5;
+// A listener of release 0.5 goes on pinging though it hears nothing. The wait is long, since on a
+// narrow link a probe waits behind all that is on its way.
+constexpr int kSilencesWithoutAnswerMax = 3;
 constexpr Duration kTrunkUnusedMax = std::chrono::seconds{30};
 // What waits in the kernel is ahead of every heartbeat.
 constexpr int kUnsentBytesMax = 128 << 10;
@@ -33,11 +37,14 @@ Greeting GreetingOfTrunk(Role ours) {
           .limits = limits};
 }
 
-TrunkSocket::TrunkSocket(Runtime& runtime, std::shared_ptr<Trunk> trunk, TrunkSocketEvents& events)
+TrunkSocket::TrunkSocket(Runtime& runtime, std::shared_ptr<Trunk> trunk, Duration silence_max,
+                         TrunkSocketEvents& events)
     : runtime_(runtime),
       trunk_(std::move(trunk)),
+      silence_max_(silence_max),
       events_(events),
-      output_(std::make_shared<Bell>(runtime, [this] { events_.OnOutput(*this); })) {}
+      output_(std::make_shared<Bell>(runtime, [this] { events_.OnOutput(*this); })),
+      probe_(trunk_, silence_max / kProbesPerSilence) {}
 
 TrunkSocket::~TrunkSocket() { output_->TurnOff(); }
 
@@ -57,6 +64,7 @@ void TrunkSocket::BeginDial() {
 
 void TrunkSocket::OnConnected(std::unique_ptr<Connection> connection, const Hello& /*theirs*/) {
   dial_.reset();
+  trunk_->MarkAnswered();
   Begin(std::move(connection));
 }
 
@@ -114,15 +122,27 @@ Status TrunkSocket::OnFrame(Connection& /*connection*/, const Frame& frame) {
 }
 
 void TrunkSocket::OnTick(Duration between_ticks) {
+  if (routes_ == nullptr) AwaitAnswer(between_ticks);
   if (connection_ == nullptr) return;
   if (!std::exchange(has_sent_, false) && connection_->queued_bytes() == 0) SendFrame();
   if (++silent_ticks_ == kTicksOfMissedPings) trunk_->OnPings(Pings::kMissed);
+  if (silence_.OnTick(*connection_, between_ticks) >= silence_max_)
+    connection_->Close({ErrorCode::kTimeout, "the pings on the trunk have stopped"});
   if (routes_ != nullptr) return;
-  unused_ticks_ = trunk_->is_unused() ? unused_ticks_ + 1 : 0;
-  if (silent_ticks_ * between_ticks > kTrunkSilenceMax)
-    connection_->Close({ErrorCode::kTimeout, "its host has sent no ping for 10 s"});
+  unused_ticks_ = trunk_->channels() == probe_.channels() ? unused_ticks_ + 1 : 0;
   if (unused_ticks_ * between_ticks > kTrunkUnusedMax)
     connection_->Close({ErrorCode::kUnavailable, "the trunk was not in use"});
+}
+
+void TrunkSocket::AwaitAnswer(Duration between_ticks) {
+  const Duration waited =
+      connection_ == nullptr ? dialing_for_ += between_ticks : probe_.OnTick(between_ticks);
+  waited < silence_max_ / kLateAnswersPerSilence ? trunk_->MarkAnswered()
+                                                 : trunk_->MarkUnanswered();
+  if (connection_ == nullptr) return;
+  if (trunk_->has_output()) events_.OnOutput(*this);
+  if (waited >= kSilencesWithoutAnswerMax * silence_max_)
+    connection_->Close({ErrorCode::kTimeout, "its host does not answer on the trunk"});
 }
 
 void TrunkSocket::OnClosed(Connection& /*connection*/, const Status& why) {

@@ -1,15 +1,18 @@
 // The connection of one trunk: it is dialed or accepted, carries the trunk's frames, and pings.
 //
-// Silence is counted in this loop's own ticks, so a process that was paused or is overloaded does
-// not blame the other side. Missed pings close nothing, since a thousand groups that greet each
-// other anew would only add to an overload.
+// A few missed pings close nothing, since a thousand groups that greet each other anew would only
+// add to an overload. Either side closes the trunk when nothing has come for `silence_max`. Long
+// before that, a dialer that gets no answer to its dial or its probe has new channels go elsewhere.
+// All these times are counted in this loop's own ticks, as Silence does.
 #pragma once
 
 #include <functional>
 #include <memory>
 
 #include "net/peers/dial.h"
+#include "net/silence.h"
 #include "net/trunk/channel_routes.h"
+#include "net/trunk/probe.h"
 #include "net/trunk/trunk.h"
 
 namespace paxos::net::detail {
@@ -32,7 +35,8 @@ class TrunkSocket final : private DialEvents, private ConnectionHandler {
  public:
   enum class Sending : std::uint8_t { kDone, kAwaitsSocket, kHasMore };
 
-  TrunkSocket(Runtime& runtime, std::shared_ptr<Trunk> trunk, TrunkSocketEvents& events);
+  TrunkSocket(Runtime& runtime, std::shared_ptr<Trunk> trunk, Duration silence_max,
+              TrunkSocketEvents& events);
   ~TrunkSocket() override;
   TrunkSocket(const TrunkSocket&) = delete;
   TrunkSocket& operator=(const TrunkSocket&) = delete;
@@ -50,6 +54,7 @@ class TrunkSocket final : private DialEvents, private ConnectionHandler {
   void BeginDial();
   void Begin(std::unique_ptr<Connection> connection);
   void SendFrame();
+  void AwaitAnswer(Duration between_ticks);
   void OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) override;
   void OnDialFailed(DialFailure how, const Status& why) override;
   Status OnFrame(Connection& connection, const Frame& frame) override;
@@ -57,6 +62,7 @@ class TrunkSocket final : private DialEvents, private ConnectionHandler {
 
   Runtime& runtime_;
   const std::shared_ptr<Trunk> trunk_;
+  const Duration silence_max_;
   TrunkSocketEvents& events_;
   const std::shared_ptr<Bell> output_;
   ChannelRoutes* routes_ = nullptr;  // null: this side has dialed
@@ -67,7 +73,10 @@ class TrunkSocket final : private DialEvents, private ConnectionHandler {
   std::unique_ptr<Dial> dial_;
   std::unique_ptr<Connection> connection_;
   bool has_sent_ = false;  // since the last tick
-  std::int64_t silent_ticks_ = 0;
+  Silence silence_;
+  Probe probe_;
+  Duration dialing_for_{};
+  std::int64_t silent_ticks_ = 0;  // since the last whole frame
   std::int64_t unused_ticks_ = 0;
 };
 

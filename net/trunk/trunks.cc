@@ -62,13 +62,20 @@ std::shared_ptr<ChannelHandle> Trunks::Open(const Address& address, ClusterId cl
   const std::uint64_t loads = tls_ != nullptr ? tls_->loads() : 0;
   if (std::exchange(tls_loads_, loads) != loads)
     for (const auto& [where, trunk] : dialed_) trunk->Retire();
-  std::shared_ptr<Trunk>& trunk = dialed_[ShortText(address)];
-  if (trunk == nullptr || trunk->is_retired()) {
-    trunk = std::make_shared<Trunk>(Multiplexer::Side::kDialer);
-    loop_.Post([this, address, trunk] { BeginDial(address, trunk); });
-  }
+  const std::shared_ptr<Trunk> trunk = TrunkTo(address);
   const std::optional<ChannelId> channel = trunk->Open(cluster);
   return channel ? std::make_shared<ChannelHandle>(trunk, *channel) : nullptr;
+}
+
+// The oldest that answers. So a trunk that was only slow is used again, and the others fall idle.
+std::shared_ptr<Trunk> Trunks::TrunkTo(const Address& address) {
+  const std::string where = ShortText(address);
+  for (auto [each, end] = dialed_.equal_range(where); each != end; ++each)
+    if (each->second->takes_channels()) return each->second;
+  auto trunk = std::make_shared<Trunk>(Multiplexer::Side::kDialer);
+  dialed_.emplace(where, trunk);
+  loop_.Post([this, address, trunk] { BeginDial(address, trunk); });
+  return trunk;
 }
 
 void Trunks::BeginDial(const Address& address, const std::shared_ptr<Trunk>& trunk) {
@@ -104,7 +111,7 @@ void Trunks::OnGreetingFailed(const std::string& remote, const Status& why) {
 TrunkSocket& Trunks::Add(const std::shared_ptr<Trunk>& trunk) {
   if (!tick_->is_set()) Tick();
   TrunkSocketEvents& self = *this;
-  auto socket = std::make_unique<TrunkSocket>(loop_.runtime(), trunk, self);
+  auto socket = std::make_unique<TrunkSocket>(loop_.runtime(), trunk, options_.silence_max, self);
   TrunkSocket& added = *socket;
   sockets_[&added] = std::move(socket);
   return added;

@@ -30,6 +30,8 @@ class Trunks final : private TrunkSocketEvents, private ListenerEvents, private 
     SharedPort* port = nullptr;
     // With `port`: is told why trunks are refused, once an hour for each address and reason.
     std::function<void(const std::string& line)> warn{};
+    // As in TrunkSocket. Only tests change it.
+    Duration silence_max = kSilenceMax;
   };
 
   // `io` must last until Close.
@@ -39,8 +41,8 @@ class Trunks final : private TrunkSocketEvents, private ListenerEvents, private 
   Trunks& operator=(const Trunks&) = delete;
 
   // ---- from any thread
-  // Dials a trunk if there is none. If that fails, the channel ends, perhaps with NoTrunkThere.
-  // Null: the trunk is full, or this is closed.
+  // Dials a trunk if there is none that answers. If that fails, the channel ends, perhaps with
+  // NoTrunkThere. Null: the trunk is full, or this is closed.
   std::shared_ptr<ChannelHandle> Open(const Address& address, ClusterId cluster);
   // Sends what the sockets take at once, and ends all trunks.
   void Close() { loop_.Join(); }
@@ -49,6 +51,7 @@ class Trunks final : private TrunkSocketEvents, private ListenerEvents, private 
   Trunks(boost::asio::io_context& io, const Options& options);
   [[nodiscard]] ConnectionOptions MakeConnectionOptions() const;
   TrunkSocket& Add(const std::shared_ptr<Trunk>& trunk);
+  std::shared_ptr<Trunk> TrunkTo(const Address& address) PAXOS_REQUIRES(mutex_);
   void BeginDial(const Address& address, const std::shared_ptr<Trunk>& trunk);
   void Tick();
   void EndAll(const Status& why);
@@ -64,7 +67,8 @@ class Trunks final : private TrunkSocketEvents, private ListenerEvents, private 
   const std::shared_ptr<const Tls> tls_;
 
   paxos::detail::Mutex mutex_;
-  std::map<std::string, std::shared_ptr<Trunk>> dialed_ PAXOS_GUARDED_BY(mutex_);  // by address
+  // By address, and then by age.
+  std::multimap<std::string, std::shared_ptr<Trunk>> dialed_ PAXOS_GUARDED_BY(mutex_);
   std::uint64_t tls_loads_ PAXOS_GUARDED_BY(mutex_) = 0;
   bool is_closed_ PAXOS_GUARDED_BY(mutex_) = false;
 
