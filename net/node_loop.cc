@@ -122,6 +122,9 @@ Instant NodeLoop::TendMembers(Instant now) {
     dismissal_.SetAfter(kDismissAgainAfter, [this] { DismissGuests(); });
   }
   FollowInstance();
+  if (node_.replica().IsRecovering()) {  // [N2] its election time-outs bring about turns
+    for (const NodeId peer : transport_.StartingPeers()) node_.OnPeerStarting(now, peer);
+  }
   const Instant next = requests_.Ask(now);
   if (node_.replica().is_removed() && !std::exchange(has_left_, true)) Leave();
   return next;

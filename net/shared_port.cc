@@ -78,7 +78,7 @@ struct SharedPort::Newcomer {
 };
 
 SharedPort::SharedPort(Runtime& runtime, Options options)
-    : runtime_(runtime), options_(std::move(options)) {}
+    : runtime_(runtime), options_(std::move(options)), starting_(kWaitingSocketsMax) {}
 
 SharedPort::~SharedPort() {
   if (listening_ != nullptr) listening_->Close();
@@ -113,6 +113,16 @@ void SharedPort::Remove(ClusterId cluster) {
   routes_.erase(cluster);
 }
 
+void SharedPort::BeginStart(ClusterId cluster) {
+  starting_.Add(cluster);
+  channels_.starting().Add(cluster);
+}
+
+void SharedPort::EndStart(ClusterId cluster) {
+  starting_.Remove(cluster);
+  channels_.starting().Remove(cluster);
+}
+
 void SharedPort::OnSocket(AcceptedSocket accepted) {
   const int fd = accepted.fd;
   auto newcomer = std::make_unique<Newcomer>(runtime_, std::move(accepted));
@@ -145,6 +155,7 @@ void SharedPort::Look(int fd) {
 Status SharedPort::Pass(const std::shared_ptr<Socket>& socket, ClusterId cluster) {
   const std::lock_guard lock(mutex_);
   const auto found = routes_.find(cluster);
+  if (found == routes_.end() && starting_.Hold(cluster, socket)) return Status::Ok();
   if (found == routes_.end()) return {ErrorCode::kUnavailable, kNoSuchGroupWords};
   const Route& route = found->second;
   if (*open_ >= options_.connections_max && *route.open >= options_.reserved) {

@@ -20,6 +20,7 @@
 
 #include "net/peers/hello.h"
 #include "net/peers/news.h"
+#include "net/starting.h"
 #include "net/streams/listening_socket.h"
 #include "net/trunk/channel_routes.h"
 
@@ -52,6 +53,9 @@ class SharedPort {
   // another one gets them.
   Status Add(ClusterId cluster, Runtime& runtime, std::weak_ptr<ListeningSocket> socket);
   void Remove(ClusterId cluster);
+  // Between these, connections for `cluster` that nobody takes yet are left unanswered.
+  void BeginStart(ClusterId cluster);
+  void EndStart(ClusterId cluster);
   // The process has descriptors for only so many connections, whatever the options say.
   void LimitTo(std::size_t connections) { affordable_ = connections; }
   // For the channels of the trunks that come to this port.
@@ -83,6 +87,7 @@ class SharedPort {
   const Count open_ = NewCount();
   std::atomic<std::size_t> affordable_ = SIZE_MAX;
   ChannelRoutes channels_{{options_.connections_max, options_.reserved}};
+  StartingGroups starting_;
   News warnings_{std::chrono::hours{1}};
   std::mutex mutex_;  // for the routes
   std::map<ClusterId, Route> routes_;

@@ -184,6 +184,13 @@ void TcpTransport::BeginDialing(NodeId id) {
 
 std::vector<NodeId> TcpTransport::Guests() const { return table_.Guests(); }
 
+std::vector<NodeId> TcpTransport::StartingPeers() const {
+  std::vector<NodeId> nodes;
+  for (const auto& [id, peer] : table_.peers)
+    if (peer.dialer != nullptr && peer.dialer->FindsStarting()) nodes.push_back(id);
+  return nodes;
+}
+
 // ---- links ----------------------------------------------------------------------------------
 
 // It has not judged our hello yet: it may remember more of this disk than we do [N1], or be a

@@ -207,6 +207,9 @@ class TcpTransport final : public Transport,
   // The nodes that have a link and are not listed.
   [[nodiscard]] std::vector<NodeId> Guests() const;
 
+  // Internal. The peers without a link whose processes are starting (net/starting.h).
+  [[nodiscard]] std::vector<NodeId> StartingPeers() const;
+
   // Internal. All founders have said that this node has never run before. So a cluster that was
   // founded at other addresses knows nothing about its disk [N3].
   void OnFounding() { hellos_.OnFounding(); }

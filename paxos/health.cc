@@ -87,16 +87,26 @@ ServerVerdict LeaderVerdict(const ReplicaView& view, const Condition& condition)
 
 ServerVerdict FollowerVerdict(const ReplicaView& view, const Condition& condition) {
   if (view.leader_hint()) return {ServerState::kServing};
+  if (condition.follows_in_doubt) {
+    return {ServerState::kCatchingUp,
+            "it did not stop cleanly, so it catches up with the leader before it votes"};
+  }
   if (condition.waits_for_read_lease)
     return {ServerState::kWaiting, "there is no leader: an election waits for a read lease to end"};
   const auto is_linked = [&](NodeId node) {
     return node == view.self() || view.upgrade.ToldBy(node).has_value();
   };
-  if (view.voters().HasQuorum(is_linked))
+  if (!view.voters().HasQuorum(is_linked)) {
+    return {ServerState::kWaiting, "there is no leader, and it reaches no majority",
+            "Start these, or check their addresses: " +
+                VotersFailing(view.KnownMembers(), view.self(), is_linked)};
+  }
+  if (!condition.was_interrupted || condition.doubt_awaits.empty())
     return {ServerState::kWaiting, "there is no leader: an election is under way"};
-  return {ServerState::kWaiting, "there is no leader, and it reaches no majority",
-          "Start these, or check their addresses: " +
-              VotersFailing(view.KnownMembers(), view.self(), is_linked)};
+  return {ServerState::kWaiting,
+          "there is no leader: it did not stop cleanly, so it waits some seconds for these "
+          "before it votes: " +
+              TitlesOfNodes(view, condition.doubt_awaits)};
 }
 
 // The troubles of this server alone, which its clients escape by going to another.

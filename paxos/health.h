@@ -27,6 +27,8 @@ struct Condition {
   bool hands_over = false;
   bool waits_for_read_lease = false;
   bool is_in_doubt = false;
+  bool was_interrupted = false;   // [N2] it did not stop cleanly, and does not vote yet
+  bool follows_in_doubt = false;  // meanwhile it hears a leader
   bool is_cut_off_by_fork = false;
   bool differs = false;         // [C4] equal states at a majority of all voters have outvoted it
   bool is_last_source = false;  // it differs, and a peer needs a snapshot that nobody else gives

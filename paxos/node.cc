@@ -33,7 +33,9 @@ Status Node::Start(Instant now, const std::function<void(Slot at, Slot of)>& rep
   if (Status raised = RaiseStoredLease(options.read_lease, *durable); !raised.ok()) return raised;
   if (Status found = snapshots_.FindCheckpoint(options, *durable); !found.ok()) return found;
   const bool skips_snapshot = snapshots_.SkipIfDamaged(*durable);
-  is_doubt_stored_ = durable->is_in_doubt = storage_.IsInDoubt();
+  durable->is_in_doubt = storage_.IsInDoubt();
+  durable->was_interrupted = storage_.WasInterrupted();
+  is_doubt_stored_ = durable->is_in_doubt || durable->was_interrupted;
   is_difference_stored_ = durable->differs = storage_.IsMarkedAsDiffering();
   now_ = now;
   durable_ = durable->persisted;
@@ -167,6 +169,10 @@ void Node::OnWitnessed(NodeId node, PersistSeq seq) {
 
 void Node::OnStranger(Instant now, NodeId node) {
   if (TakesInput()) replica_->OnStranger(now, node);
+}
+
+void Node::OnPeerStarting(Instant now, NodeId peer) {
+  if (TakesInput()) replica_->OnPeerStarting(now, peer);
 }
 
 void Node::OnLinkUp(Instant now, NodeId peer) {
@@ -323,7 +329,7 @@ bool Node::Apply(Output& output) {
 }
 
 void Node::EndDoubtIfRecovered() {
-  if (!is_doubt_stored_ || failed() || replica_->IsInDoubt()) return;
+  if (!is_doubt_stored_ || failed() || replica_->IsRecovering()) return;
   is_doubt_stored_ = durable_ < replica_->recovered_in();
   if (!is_doubt_stored_) storage_.EndDoubt();
 }

@@ -103,6 +103,8 @@ class Node final : public StorageEvents {
   void OnWitnessed(NodeId node, PersistSeq seq);
   // A server of another installation has spoken in the name of a member, or at its address [N3].
   void OnStranger(Instant now, NodeId node);
+  // The process of a member is starting, and has no link yet. Tell it again each second [N2].
+  void OnPeerStarting(Instant now, NodeId peer);
   void OnDurable(PersistSeq seq) override;
   void OnWriteFailed(const Status& why) override;
   void OnSnapshotSaved(const SnapshotInfo& snapshot) override;

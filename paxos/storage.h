@@ -134,9 +134,12 @@ class Storage {
   // NameSnapshot takes the newest snapshot again, to forget more. False: damage ends the node.
   [[nodiscard]] virtual bool Heals() const { return false; }
 
-  // ---- a bad last record [N2]. True: the storage has dropped one, which may have been reported as
-  // durable. It must note that durably before it drops the record, and say so until EndDoubt.
+  // ---- doubt [N2]. True: the storage has dropped a bad last record, which may have been reported
+  // as durable. It must note that durably before it drops the record, and say so until EndDoubt.
   [[nodiscard]] virtual bool IsInDoubt() const { return false; }
+  // True: a process that wrote to this disk did not stop cleanly, so the storage cannot prove where
+  // its log ended. It must say so until EndDoubt, also after a clean stop in between.
+  [[nodiscard]] virtual bool WasInterrupted() const { return false; }
   // The node has recovered, durably. If this is forgotten, the next start recovers again.
   virtual void EndDoubt() {}
 

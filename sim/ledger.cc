@@ -8,6 +8,7 @@
 #include "sim/world/doubt_run.h"
 #include "sim/world/forked_run.h"
 #include "sim/world/hash.h"
+#include "sim/world/lost_end_run.h"
 #include "sim/world/outvoted_run.h"
 #include "sim/world/split_votes_run.h"
 
@@ -218,8 +219,10 @@ void LedgerWorkload::Conclude() {
   if (cluster_->swarm().classes.Has(FaultClass::kSnapshots)) detail::RunOutvoted(cluster_->swarm());
   if (cluster_->swarm().classes.Has(FaultClass::kDiskStall))
     detail::RunBesideDoubt(cluster_->swarm());
-  if (cluster_->swarm().classes.Has(FaultClass::kCrash))
+  if (cluster_->swarm().classes.Has(FaultClass::kCrash)) {
     detail::RunWithSplitVotes(cluster_->swarm());
+    detail::RunWithLostEnd(cluster_->swarm());
+  }
 }
 
 }  // namespace paxos::sim

@@ -136,10 +136,17 @@ Status NoteDoubt(LevelDbStorage::Parts* parts) {
       was_noted ? detail::EndsInBadRecord(DatabasePath(parts->directory)) : was_noted;
   if (!is_bad) return is_bad.error();
   parts->is_in_doubt = *was_noted || *is_bad;
-  if (!*is_bad) return Status::Ok();
-  const Result<std::unique_ptr<File>> file = parts->files->Create(path);
-  const Status synced = file ? (*file)->Sync() : file.error();
-  return synced.ok() ? parts->files->SyncDirectory(parts->directory) : synced;
+  return *is_bad ? detail::CreateMark(*parts->files, path) : Status::Ok();
+}
+
+// [N2] A directory that names a share of a journal did not stop cleanly, and a replay erases that
+// name. A killed process may not have synced the file that it had created.
+Status NoteInterruption(LevelDbStorage::Parts* parts) {
+  const std::string path = detail::RunningPath(parts->directory);
+  const Result<bool> was_running = Exists(path);
+  if (!was_running) return was_running.error();
+  parts->was_interrupted = *was_running || parts->identity.journal_share != 0;
+  return parts->was_interrupted ? detail::CreateMark(*parts->files, path) : Status::Ok();
 }
 
 Status OpenLog(const Wanted& wanted, LevelDbStorage::Parts* parts) {
@@ -201,9 +208,11 @@ Status OpenParts(const Wanted& wanted, LevelDbStorage::Parts* parts) {
   Status snapshot = parts->snapshots->Check(parts->log->base().naming.snapshot);
   if (!snapshot.ok() && !(wanted.options.heals && detail::IsDamage(snapshot))) return snapshot;
   parts->lacks_snapshot = !snapshot.ok();
-  const Status whole =
+  Status whole =
       CheckAgainstAnchor(parts->anchor->newest(), parts->log->summary(), parts->log->seal());
-  return whole.ok() && is_on_journal ? detail::ReplayShare(wanted.options, *parts) : whole;
+  if (!whole.ok()) return whole;
+  if (Status s = NoteInterruption(parts); !s.ok()) return s;
+  return is_on_journal ? detail::ReplayShare(wanted.options, *parts) : Status::Ok();
 }
 
 Result<std::unique_ptr<LevelDbStorage>> OpenAsWanted(const std::string& directory,

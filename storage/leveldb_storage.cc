@@ -81,6 +81,12 @@ DurableState ToDurableState(const LogSummary& summary, const SnapshotNaming& nam
 
 }  // namespace
 
+Status detail::CreateMark(FileSystem& files, const std::string& path) {
+  const Result<std::unique_ptr<File>> file = files.Create(path);
+  const Status synced = file ? (*file)->Sync() : file.error();
+  return synced.ok() ? files.SyncDirectory(DirectoryOf(path)) : synced;
+}
+
 LevelDbStorage::LevelDbStorage(Parts parts, const StorageOptions& options, Post post)
     : parts_(std::move(parts)),
       options_(options),
@@ -125,6 +131,10 @@ LevelDbStorage::~LevelDbStorage() {
   is_ending_ = true;
   lock.unlock();
   if (attachment_) Detach();
+  // [N2] From here on the anchor proves where the log ends. If the removal is lost, the next start
+  // only waits without need.
+  if (persister_.Finish() && has_running_file_ && !parts_.was_interrupted)
+    static_cast<void>(parts_.files->Remove(detail::RunningPath(parts_.directory)));
 }
 
 Status LevelDbStorage::AttachTo(detail::Journal& journal, std::uint64_t share) {
@@ -275,10 +285,7 @@ bool LevelDbStorage::IsMarkedAsDiffering() const {
 }
 
 Status LevelDbStorage::MarkAsDiffering() {
-  const Result<std::unique_ptr<File>> file =
-      parts_.files->Create(detail::DiffersPath(parts_.directory));
-  const Status synced = file ? (*file)->Sync() : file.error();
-  return synced.ok() ? parts_.files->SyncDirectory(parts_.directory) : synced;
+  return detail::CreateMark(*parts_.files, detail::DiffersPath(parts_.directory));
 }
 
 // If the file survives, the next comparison after a restart removes it.
@@ -288,8 +295,9 @@ void LevelDbStorage::UnmarkAsDiffering() {
 }
 
 void LevelDbStorage::EndDoubt() {
-  parts_.is_in_doubt = false;
-  static_cast<void>(parts_.files->Remove(detail::DoubtPath(parts_.directory)));
+  parts_.was_interrupted = false;
+  if (std::exchange(parts_.is_in_doubt, false))
+    static_cast<void>(parts_.files->Remove(detail::DoubtPath(parts_.directory)));
 }
 
 // What cannot be removed now is garbage for the next start. If the disk has failed, the next write
@@ -465,6 +473,11 @@ Status LevelDbStorage::WriteGroup(const std::vector<NumberedBatch>& group, std::
     if (Status room = space_.CheckWriting(); !room.ok()) return room;
   }
   if (Status marked = MarkAs(FormatFor(group)); !marked.ok()) return marked;
+  if (!has_running_file_ && !attachment_) {  // [N2] with a journal, `identity` tells of a crash
+    Status marked = detail::CreateMark(*parts_.files, detail::RunningPath(parts_.directory));
+    if (!marked.ok()) return marked;
+    has_running_file_ = true;
+  }
   const auto began = std::chrono::steady_clock::now();
   Status committed = parts_.log->Commit(group);
   // [D2] Only if a read has failed, and no write.

@@ -33,6 +33,10 @@ namespace detail {
 class Attachment;
 class Journal;
 inline std::string DoubtPath(const std::string& directory) { return directory + "/doubt"; }
+// [N2] An empty file, which only a clean stop removes.
+inline std::string RunningPath(const std::string& directory) { return directory + "/running"; }
+// Creates an empty file, durably.
+Status CreateMark(FileSystem& files, const std::string& path);
 inline std::string DiffersPath(const std::string& directory) { return directory + "/differs"; }
 }  // namespace detail
 
@@ -56,6 +60,7 @@ class LevelDbStorage final : public Storage {
     bool was_mended = false;
     bool lacks_snapshot = false;  // that its log names
     bool is_in_doubt = false;
+    bool was_interrupted = false;  // the file `running` was there, and the node has not recovered
 
     Status RememberInAnchor() const;
   };
@@ -103,6 +108,7 @@ class LevelDbStorage final : public Storage {
   Status StoreReadLease(Duration lease) override;
   [[nodiscard]] bool Heals() const override { return options_.heals; }
   [[nodiscard]] bool IsInDoubt() const override { return parts_.is_in_doubt; }
+  [[nodiscard]] bool WasInterrupted() const override { return parts_.was_interrupted; }
   void EndDoubt() override;
   [[nodiscard]] bool IsMarkedAsDiffering() const override;
   Status MarkAsDiffering() override;
@@ -157,7 +163,8 @@ class LevelDbStorage final : public Storage {
   bool is_ending_ = false;                         // the worker must leave the persister alone
   std::map<std::string, std::string> kept_files_;  // under format_mutex_
   bool is_checking_ = false;
-  bool is_removal_queued_ = false;  // only the worker uses it
+  bool has_running_file_ = parts_.was_interrupted;  // only the persister uses it
+  bool is_removal_queued_ = false;                  // only the worker uses it
   std::atomic<bool> is_anchor_check_due_ = false;
   Announcer announcer_;
   std::unique_ptr<detail::Attachment> attachment_;  // null without a journal

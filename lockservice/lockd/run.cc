@@ -24,6 +24,7 @@
 #include "net/runtime.h"
 #include "net/service/shell.h"
 #include "net/slices.h"
+#include "net/starting.h"
 
 namespace lockservice {
 
@@ -262,6 +263,9 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   if (Status opened = protection.Open(plan); !opened.ok())
     return CannotStart(ExitCodeOf(opened), opened);
   ShellOptions shell = ShellOf(plan, protection, flags);
+  std::optional<paxos::net::detail::StartingPort> starting;  // [N2]
+  // A peer that dials in TLS would take the end of that port for a reason to go on without TLS.
+  if (protection.tls() == nullptr || !protection.admits_plain()) starting.emplace(plan.listen_peer);
   auto disk = Shell::OpenDisk(runtime, shell);
   if (!disk.has_value())
     return CannotStart(ExitCodeOf(disk.error()), WithAdvice(disk.error(), plan.patient()));
@@ -277,6 +281,7 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   // the process.
   runtime.OnSignals(signals, [&](int signal) { lockd->OnSignal(signal); });
   if (HasEarlyReload()) lockd->OnSignal(SIGHUP);
+  starting.reset();
   if (Status opened = lockd->OpenPorts(); !opened.ok())
     return CannotStart(ExitCode::kSystem, opened);
   spdlog::info("node {} of cluster {}: peers on {}, clients on {}, {} commands applied",

@@ -13,6 +13,7 @@
 #include "net/peers/handshake_permit.h"
 #include "net/runtime.h"
 #include "net/socket.h"
+#include "net/starting.h"
 #include "net/streams/socket_stream.h"
 #include "net/trunk/trunks.h"
 
@@ -37,12 +38,14 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
 
   void Begin();
   void GiveUp();
+  [[nodiscard]] bool FindsStarting() const;
 
   void OnGreeted(Greeter& greeter, const Hello& theirs) override;
   void OnGreetingFailed(Greeter& greeter, GreetingFailure how, const Status& why) override;
 
  private:
   void GreetOnChannel();
+  void Greet(std::unique_ptr<Connection> connection);
   void DialDirectly();
   void OnFound(const Lookup::Found& found);
   void TryNext();
@@ -70,6 +73,7 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
   Timer deadline_;
   std::optional<detail::HandshakePermit> permit_;
   std::unique_ptr<Greeter> greeter_;
+  Instant greets_since_{};
 };
 
 void Dial::Attempt::Begin() {
@@ -88,9 +92,7 @@ void Dial::Attempt::GreetOnChannel() {
   // Greeting::known_levels tells only once, and a direct dial may follow.
   if (greeting_.known_levels)
     greeting_.known_levels = [levels = greeting_.known_levels()] { return levels; };
-  auto connection =
-      std::make_unique<Connection>(runtime_, std::move(channel_), tls_, options_.connection);
-  greeter_ = std::make_unique<Greeter>(std::move(connection), Side::kDialer, greeting_, *this);
+  Greet(std::make_unique<Connection>(runtime_, std::move(channel_), tls_, options_.connection));
 }
 
 void Dial::Attempt::DialDirectly() {
@@ -148,7 +150,17 @@ void Dial::Attempt::OnConnected() {
       std::make_unique<Connection>(runtime_, std::exchange(fd_, -1), options_.connection);
   if (tls_ != nullptr)
     connection->socket().BeginTls(*tls_, address_.host, greeting_.ours().cluster);
+  Greet(std::move(connection));
+}
+
+void Dial::Attempt::Greet(std::unique_ptr<Connection> connection) {
+  greets_since_ = Now();
   greeter_ = std::make_unique<Greeter>(std::move(connection), Side::kDialer, greeting_, *this);
+}
+
+bool Dial::Attempt::FindsStarting() const {
+  if (channel_ != nullptr) return channel_->is_host_starting();
+  return greeter_ != nullptr && Now() - greets_since_ >= detail::kStartingAfter;
 }
 
 void Dial::Attempt::FallBackToPlain() {
@@ -217,5 +229,7 @@ Dial::Dial(Runtime& runtime, const Address& address, const DialOptions& options,
 }
 
 Dial::~Dial() { attempt_->GiveUp(); }
+
+bool Dial::FindsStarting() const { return attempt_->FindsStarting(); }
 
 }  // namespace paxos::net

@@ -63,6 +63,9 @@ class Dial {
   Dial(const Dial&) = delete;
   Dial& operator=(const Dial&) = delete;
 
+  // Internal. The other side has taken the connection, and does not answer (net/starting.h).
+  [[nodiscard]] bool FindsStarting() const;
+
  private:
   class Attempt;
   std::shared_ptr<Attempt> attempt_;

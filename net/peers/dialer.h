@@ -47,6 +47,8 @@ class PeerDialer final : public DialEvents {
   void Stop();
   void SetAddress(const Address& address) { address_ = address; }
 
+  // Internal. As Dial::FindsStarting.
+  [[nodiscard]] bool FindsStarting() const { return dial_ != nullptr && dial_->FindsStarting(); }
   [[nodiscard]] std::uint64_t dials() const { return dials_; }
   [[nodiscard]] std::uint64_t dials_failed() const { return dials_failed_; }
 

@@ -81,6 +81,7 @@ class Host::Running {
                                     .client_listen = options_.client_listen},
                                    self_);
     if (status.ok()) status = directory_.Open();
+    if (status.ok()) status = network_->ListenForPeers();
     if (status.ok())
       status = journal_.Open([this](const Status& why) {
         detail::WithoutExceptions(options_.log)(Severity::kError, why.message());
@@ -118,7 +119,9 @@ class Host::Running {
         launcher_.Take(group, options, detail::Launcher::Use::kServer);
     if (!taken) return AboutGroup(group, taken.error());
     groups_->Expect(group);
+    network_->peer_port().BeginStart(ClusterIdOf(group));
     Result<std::unique_ptr<Service>> service = start(*taken);
+    network_->peer_port().EndStart(ClusterIdOf(group));
     launcher_.Note(group, VerdictOfEnd(service ? Status::Ok() : service.error()));
     if (!service) return AboutGroup(group, service.error());
     return service;

@@ -24,7 +24,7 @@ TlsSession& SessionOf(BIO* bio) { return *static_cast<TlsSession*>(BIO_get_data(
 Status NoTlsAnswer() {
   return {ErrorCode::kUnavailable,
           "the other side does not answer in TLS: give it certificates, or connect without TLS. "
-          "If it has them, it is stopping or has too many connections"};
+          "If it has them, it is starting or stopping, or has too many connections"};
 }
 
 TlsSession::TlsSession(const Tls& tls, End end, std::string* wire)

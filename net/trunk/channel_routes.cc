@@ -29,7 +29,10 @@ void ChannelRoutes::Remove(ClusterId cluster) {
 void ChannelRoutes::Pass(ClusterId cluster, std::shared_ptr<ChannelHandle> channel) {
   const paxos::detail::MutexLock lock(mutex_);
   const auto found = routes_.find(cluster);
-  if (found == routes_.end()) return channel->SetEnd(ChannelEnd::kNoSuchGroup);
+  if (found == routes_.end()) {
+    if (!starting_.Hold(cluster, channel)) channel->SetEnd(ChannelEnd::kNoSuchGroup);
+    return;
+  }
   const Route& route = found->second;
   const bool is_named =
       route.tls == nullptr ||

@@ -2,10 +2,12 @@
 // with sockets. Any thread may call it.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 
+#include "net/starting.h"
 #include "net/tls/tls.h"
 #include "net/trunk/trunk.h"
 
@@ -29,6 +31,7 @@ class ChannelRoutes {
   void Add(ClusterId cluster, Runtime& runtime, std::shared_ptr<const Tls> tls, OnChannel take);
   void Remove(ClusterId cluster);
   void Pass(ClusterId cluster, std::shared_ptr<ChannelHandle> channel);
+  [[nodiscard]] StartingGroups& starting() { return starting_; }
 
  private:
   // Each open channel holds a copy.
@@ -45,6 +48,7 @@ class ChannelRoutes {
 
   const Limits limits_;
   const Count open_ = std::make_shared<int>();
+  StartingGroups starting_{SIZE_MAX};  // a channel takes no file descriptor
   paxos::detail::Mutex mutex_;
   std::map<ClusterId, Route> routes_ PAXOS_GUARDED_BY(mutex_);
 };

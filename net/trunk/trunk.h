@@ -55,6 +55,8 @@ class Trunk {
   [[nodiscard]] bool takes_channels() const { return !is_retired_ && !is_unanswered_; }
 
   // ---- for the socket
+  // Before there is a connection: whether its dial finds the other host starting.
+  void SetHostStarting(bool is_starting) { is_host_starting_ = is_starting; }
   // `output` is rung when there is a frame to take.
   void OnConnected(OtherSide other, std::shared_ptr<Bell> output);
   // Appends the channels that the other side has opened.
@@ -74,6 +76,7 @@ class Trunk {
 
   std::atomic<bool> is_retired_ = false;
   std::atomic<bool> is_unanswered_ = false;
+  std::atomic<bool> is_host_starting_ = false;
   mutable paxos::detail::Mutex mutex_;
   Multiplexer channels_ PAXOS_GUARDED_BY(mutex_);
   std::map<ChannelId, std::shared_ptr<Bell>> bells_ PAXOS_GUARDED_BY(mutex_);
@@ -100,6 +103,7 @@ class ChannelHandle {
   // `bell` is rung whenever Read may have something new, and when the dial of the trunk is over.
   void Watch(std::shared_ptr<Bell> bell);
   [[nodiscard]] bool awaits_trunk() const;
+  [[nodiscard]] bool is_host_starting() const { return trunk_->is_host_starting_; }
   Input Read();
   // Returns `unsent`.
   std::size_t Write(std::string_view bytes);

@@ -123,6 +123,7 @@ Status TrunkSocket::OnFrame(Connection& /*connection*/, const Frame& frame) {
 
 void TrunkSocket::OnTick(Duration between_ticks) {
   if (routes_ == nullptr) AwaitAnswer(between_ticks);
+  trunk_->SetHostStarting(dial_ != nullptr && dial_->FindsStarting());
   if (connection_ == nullptr) return;
   if (!std::exchange(has_sent_, false) && connection_->queued_bytes() == 0) SendFrame();
   if (++silent_ticks_ == kTicksOfMissedPings) trunk_->OnPings(Pings::kMissed);

@@ -87,6 +87,8 @@ struct DurableState {
   bool is_in_doubt = false;
   // [C4] The node puts Storage::IsMarkedAsDiffering here.
   bool differs = false;
+  // [N2] The node puts Storage::WasInterrupted here.
+  bool was_interrupted = false;
 
   [[nodiscard]] const SnapshotInfo& start() const { return checkpoint ? *checkpoint : snapshot; }
   friend bool operator==(const DurableState&, const DurableState&) = default;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "paxos/liveness/pings.h"
 #include "paxos/reads/read_index.h"
 
 namespace paxos::detail {
@@ -18,9 +19,29 @@ bool MayComeFromLeader(NodeId from, const PreVoteReply& reply) {
 
 }  // namespace
 
+Doubt Doubt::AfterUncleanStop() {
+  Doubt doubt;
+  doubt.absences_.emplace();
+  return doubt;
+}
+
+bool Doubt::IsNeedless(const ReplicaView& view) const {
+  const auto may_vote = [&](NodeId node) {
+    return !view.configurations().newest().IsReadReplica(node);
+  };
+  return is_limited() && view.voters().Lists(view.self()) &&
+         std::ranges::count_if(view.everyone().voters(), may_vote) <= 2;
+}
+
 bool Doubt::Forbids(const Message& message) {
   if (const auto* prepare = std::get_if<Prepare>(&message)) return !IsForRecovery(prepare->ballot);
   return std::holds_alternative<Accept>(message) || std::holds_alternative<TakeOver>(message);
+}
+
+bool Doubt::Ignores(const Message& message) const {
+  const auto* prepare = std::get_if<Prepare>(&message);
+  if (prepare != nullptr && IsForPartialRecovery(prepare->ballot)) return !is_limited();
+  return Forbids(message);
 }
 
 // A leaving member that votes no more may have learned of its removal before all others, and ended.
@@ -43,7 +64,42 @@ bool Doubt::SeesLeader(const ReplicaView& view) const {
   return view.now < leader_heard_ + kLeaderSeenFor * view.options.election_timeout_max;
 }
 
+bool Doubt::FollowsLeader(const ReplicaView& view) const {
+  return last_beat_ && view.now - last_beat_at_ < kRestMax + view.options.election_timeout_max;
+}
+
+void Doubt::OnLeaderHeard(const ReplicaView& view, const Heartbeat& beat) {
+  leader_heard_ = view.now;
+  if (!is_limited() || (last_beat_ && beat.ballot < last_beat_->ballot)) return;
+  if (!FollowsLeader(view)) follows_since_ = view.now;
+  last_beat_ = beat;
+  last_beat_at_ = view.now;
+}
+
+void Doubt::OnSignOfLife(const ReplicaView& view, NodeId node) {
+  if (absences_ && view.everyone().Lists(node)) absences_->OnSignOfLife(view.now, node);
+}
+
+// [M1] A slot after a reported change may have been decided by the voters of that change.
+bool Doubt::AreQuorums(const ReplicaView& view, const Counts& counts) const {
+  return view.voters().HasQuorum(counts) &&
+         view.configurations().newest_voters().HasQuorum(counts) &&
+         std::ranges::all_of(reported_, [&](const auto& change) {
+           return change.first <= view.prefix() || change.second.HasQuorum(counts);
+         });
+}
+
+bool Doubt::AreEnough(const ReplicaView& view, const Counts& counts) const {
+  return absences_ && AreQuorums(view, counts) &&
+         std::ranges::all_of(Witnesses(view), [&](NodeId node) {
+           return counts(node) || absences_->Excuses(view, node);
+         });
+}
+
 bool Doubt::MustWait(const ReplicaView& view) const {
+  // A leader that answers no read may need this node's vote for an entry that it has recovered.
+  if (FollowsLeader(view) && (read_at_ || view.now - follows_since_ < WaitForAbsent(view.options)))
+    return true;
   const auto time_outs = (view.now - attempted_) / view.options.election_timeout_max;
   if (deposed_ > 0 && SeesLeader(view)) return time_outs < 8 << std::min(deposed_, 4U);
   return !view.proposer.IsIdle() && time_outs + 1 < 1 << std::min(timed_out_, 5U);
@@ -65,7 +121,12 @@ void Doubt::Ask(const ReplicaView& view, Outbox& outbox, const PreVote& question
   if (view.IsReadReplica()) return;  // [M2]
   question_ = question.ballot;
   answered_.clear();
-  const std::set<NodeId> nodes = Witnesses(view);
+  reported_.clear();
+  std::set<NodeId> nodes = Witnesses(view);
+  if (absences_) {
+    absences_->OnAsking(view);
+    std::erase_if(nodes, [&](NodeId n) { return n != view.self() && !view.everyone().Lists(n); });
+  }
   // Promises count only from members that its log names, so it first has to learn more.
   if (!std::ranges::includes(view.everyone().voters(), nodes)) return;
   for (const NodeId node : nodes) outbox.Send(node, question);
@@ -80,11 +141,29 @@ bool Doubt::OnReply(const ReplicaView& view, NodeId from, const PreVoteReply& re
     const Duration head_start = (kLeaderSeenFor - 1) * view.options.election_timeout_max;
     leader_heard_ = std::max(leader_heard_, view.now - head_start);
   }
-  if (!std::ranges::includes(answered_, Witnesses(view))) return false;
+  const auto has_answered = [this](NodeId node) { return answered_.contains(node); };
+  if (absences_) {
+    OnSignOfLife(view, from);
+    if (AreQuorums(view, has_answered)) absences_->OnMajority(view.now);
+    // The question has made a leader send a heartbeat, which arrives before its next reply.
+    if (from != view.self() && MayComeFromLeader(from, reply) && reply.promised > maybe_leading_) {
+      maybe_leading_ = reply.promised;
+      question_ = {};
+      return false;
+    }
+    if (MustWait(view)) return false;
+  }
+  is_partial_ = !std::ranges::includes(answered_, Witnesses(view));
+  if (is_partial_ && !AreEnough(view, has_answered)) return false;
   question_ = {};
   attempted_ = view.now;
   if (SeesLeader(view)) ++deposed_;
   return true;
+}
+
+std::uint64_t Doubt::RoundBeforeRecovery(const Ballot& ballot) const {
+  const std::uint64_t shift = is_partial_ ? kRoundsPerRecovery / 2 : 0;
+  return ((ballot.round + shift) / kRoundsPerRecovery + 1) * kRoundsPerRecovery - shift - 1;
 }
 
 void Doubt::AskForPromises(const ReplicaView& view, Outbox& outbox) {
@@ -95,17 +174,23 @@ void Doubt::AskForPromises(const ReplicaView& view, Outbox& outbox) {
 
 bool Doubt::HasAllPromises(const ReplicaView& view) {
   const Preparing& campaign = *view.proposer.preparing();
+  reported_.clear();
   for (const auto& [slot, reported] : campaign.recovered) {
-    const Configuration change = ConfigurationOf(*reported.entry).value_or(Configuration{});
-    for (const MemberInfo& member : change.members)
+    const std::optional<Configuration> change = ConfigurationOf(*reported.entry);
+    if (!change) continue;
+    for (const MemberInfo& member : change->members)
       if (member.role == MemberRole::kVoter) promoted_[member.node] = slot;
+    if (is_limited() && change->IsWellFormed()) reported_[slot] = change->voters();
   }
-  return std::ranges::all_of(Witnesses(view),
-                             [&](NodeId node) { return campaign.promises.Has(node); });
+  const auto has_promised = [&](NodeId node) { return campaign.promises.Has(node); };
+  if (IsForPartialRecovery(campaign.ballot)) return AreEnough(view, has_promised);
+  return std::ranges::all_of(Witnesses(view), has_promised);
 }
 
-void Doubt::AskIfStillReadReplica(const ReplicaView& view, Outbox& outbox, NodeId leader) {
-  if (!view.IsReadReplica() || read_at_ || view.now < next_read_) return;
+bool Doubt::MayRead(const ReplicaView& view) const { return is_limited() || view.IsReadReplica(); }
+
+void Doubt::AskForReadIndex(const ReplicaView& view, Outbox& outbox, NodeId leader) {
+  if (!MayRead(view) || read_at_ || view.now < next_read_) return;
   next_read_ = view.now + view.options.election_timeout_max;
   outbox.Send(leader, AskReadIndex{UnleasedReadOf(view.options)});
 }
@@ -114,8 +199,8 @@ void Doubt::On(const ReplicaView& view, const ReadIndex& answer) {
   if (!read_at_ && answer.read == UnleasedReadOf(view.options)) read_at_ = answer.slot;
 }
 
-bool Doubt::HasNeverVoted(const ReplicaView& view) const {
-  return read_at_ && view.prefix() >= *read_at_ && view.IsReadReplica();
+bool Doubt::IsEndedByRead(const ReplicaView& view) const {
+  return read_at_ && view.prefix() >= *read_at_ && MayRead(view);
 }
 
 }  // namespace paxos::detail

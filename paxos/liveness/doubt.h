@@ -28,10 +28,24 @@
 // own log may lack that entry, so it makes a linearizable read. Nobody counts on a node before its
 // promotion is chosen, and no voter becomes a read replica. So if it is still a read replica after
 // the slot of that read, nobody counts on the lost record.
+//
+// A node that *did not stop cleanly* is in doubt too, since a log whose last block has become zeros
+// looks like one that ended there. That is so rare that its doubt is limited:
+//
+//  - If it hears a leader, it makes the same read, which a quorum confirms without this node. Once
+//    it has learned the slot of that read, it promises the leader's ballot, and votes again. The
+//    leader may have counted a lost vote in a later slot, but then it has refused this disk [N1].
+//  - Otherwise it takes the steps above, but waits only for some time for the voters that stay away
+//    (absences.h). It then prepares a *partial* recovery ballot. As a leader would, it needs a
+//    quorum of each configuration in which it accepts anything. A node whose log ended in a bad
+//    record promises no partial ballot, or its lost vote could be outbid while the holders are
+//    away.
+//  - With at most two members there is no doubt, since every quorum includes the other one.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -39,22 +53,32 @@
 
 #include "paxos/core/outbox.h"
 #include "paxos/core/replica_view.h"
+#include "paxos/liveness/absences.h"
 
 namespace paxos::detail {
 
-// The round of a recovery ballot is a multiple of this, and that of no other ballot is.
+// The round of a recovery ballot is a multiple of this, or for a partial one halfway between two
+// multiples. No other ballot has such a round. Releases up to 0.5 take a partial one for ordinary.
 inline constexpr std::uint64_t kRoundsPerRecovery = 1'000'000;
-inline bool IsForRecovery(const Ballot& ballot) { return ballot.round % kRoundsPerRecovery == 0; }
-
-// The last round before the first recovery ballot above `ballot`.
-inline std::uint64_t RoundBeforeRecovery(const Ballot& ballot) {
-  return (ballot.round / kRoundsPerRecovery + 1) * kRoundsPerRecovery - 1;
+inline bool IsForPartialRecovery(const Ballot& ballot) {
+  return ballot.round % kRoundsPerRecovery == kRoundsPerRecovery / 2;
+}
+inline bool IsForRecovery(const Ballot& ballot) {
+  return ballot.round % kRoundsPerRecovery == 0 || IsForPartialRecovery(ballot);
 }
 
 class Doubt {
  public:
+  // The default is the doubt after a bad record.
+  static Doubt AfterUncleanStop();
+  [[nodiscard]] bool is_limited() const { return absences_.has_value(); }
+  // Limited doubt in a cluster of one or two. Ask only once the log is replayed.
+  [[nodiscard]] bool IsNeedless(const ReplicaView& view) const;
+
   // It asks for a vote, or for a promise that somebody could lead with.
   static bool Forbids(const Message& message);
+  // That, or a promise that this node must not give.
+  [[nodiscard]] bool Ignores(const Message& message) const;
 
   // Step 1 waits for the commit index of the first heartbeat, and for what an attempt has lacked.
   void OnHeartbeat(Slot mark) {
@@ -65,7 +89,9 @@ class Doubt {
 
   // True: the last attempt is neither given up nor repeated yet.
   [[nodiscard]] bool MustWait(const ReplicaView& view) const;
-  void OnLeaderHeard(Instant now) { leader_heard_ = now; }
+  void OnLeaderHeard(const ReplicaView& view, const Heartbeat& beat);
+  // The node has connected or disconnected, or its process is starting.
+  void OnSignOfLife(const ReplicaView& view, NodeId node);
   void OnTimedOut() { ++timed_out_; }
   // The other voters whose answer it lacks.
   [[nodiscard]] std::vector<NodeId> Awaited(const ReplicaView& view) const;
@@ -73,15 +99,20 @@ class Doubt {
   // Step 1. True once, when all have answered.
   void Ask(const ReplicaView& view, Outbox& outbox, const PreVote& question);
   bool OnReply(const ReplicaView& view, NodeId from, const PreVoteReply& reply);
+  // Then: the last round before the first ballot above `ballot` in which it can recover.
+  [[nodiscard]] std::uint64_t RoundBeforeRecovery(const Ballot& ballot) const;
 
   // Step 2, while the proposer prepares. True: all have promised.
   void AskForPromises(const ReplicaView& view, Outbox& outbox);
   bool HasAllPromises(const ReplicaView& view);
 
-  // What a read replica does in place of these steps.
-  void AskIfStillReadReplica(const ReplicaView& view, Outbox& outbox, NodeId leader);
+  // What a read replica, or a node in limited doubt, does in place of these steps.
+  void AskForReadIndex(const ReplicaView& view, Outbox& outbox, NodeId leader);
   void On(const ReplicaView& view, const ReadIndex& answer);
-  [[nodiscard]] bool HasNeverVoted(const ReplicaView& view) const;
+  [[nodiscard]] bool IsEndedByRead(const ReplicaView& view) const;
+  // In limited doubt: whether a leader's heartbeats arrive, and the newest of the highest ballot.
+  [[nodiscard]] bool FollowsLeader(const ReplicaView& view) const;
+  [[nodiscard]] const std::optional<Heartbeat>& last_beat() const { return last_beat_; }
 
   friend bool operator==(const Doubt&, const Doubt&) = default;
   template <class Archive>
@@ -90,13 +121,22 @@ class Doubt {
         Named("promoted", d.promoted_) & Named("to_learn", d.to_learn_) &
         Named("next_read", d.next_read_) & Named("read_at", d.read_at_) &
         Named("leader_heard", d.leader_heard_) & Named("attempted", d.attempted_) &
-        Named("deposed", d.deposed_) & Named("timed_out", d.timed_out_);
+        Named("deposed", d.deposed_) & Named("timed_out", d.timed_out_) &
+        Named("absences", d.absences_) & Named("is_partial", d.is_partial_) &
+        Named("reported", d.reported_) & Named("last_beat", d.last_beat_) &
+        Named("last_beat_at", d.last_beat_at_) & Named("follows_since", d.follows_since_) &
+        Named("maybe_leading", d.maybe_leading_);
   }
 
  private:
   // Who may have campaigned, or voted beside this node. It includes this node.
   [[nodiscard]] std::set<NodeId> Witnesses(const ReplicaView& view) const;
   [[nodiscard]] bool SeesLeader(const ReplicaView& view) const;
+  [[nodiscard]] bool MayRead(const ReplicaView& view) const;
+  using Counts = std::function<bool(NodeId)>;
+  [[nodiscard]] bool AreQuorums(const ReplicaView& view, const Counts& counts) const;
+  // In limited doubt: whether the nodes that count are all that it still waits for.
+  [[nodiscard]] bool AreEnough(const ReplicaView& view, const Counts& counts) const;
 
   Slot to_learn_;
   Ballot question_;
@@ -109,6 +149,15 @@ class Doubt {
   Instant attempted_;            // when step 2 began last
   std::uint32_t deposed_ = 0;    // attempts that began under a leader
   std::uint32_t timed_out_ = 0;  // attempts that were given up for lack of a promise
+
+  // Only in limited doubt.
+  std::optional<Absences> absences_;
+  bool is_partial_ = false;              // the last attempt began without some voter's answer
+  std::map<Slot, Membership> reported_;  // the voters of the changes in the last attempt's promises
+  std::optional<Heartbeat> last_beat_;
+  Instant last_beat_at_;
+  Instant follows_since_;
+  Ballot maybe_leading_;  // named by a reply that may have come from a leader
 };
 
 }  // namespace paxos::detail

@@ -49,6 +49,7 @@ Replica::Replica(const ReplicaOptions& options, const DurableState& durable, Ins
       upgrade_(options, durable),
       reply_checks_(options),
       log_checks_(options, durable) {
+  if (durable.was_interrupted) doubt_ = detail::Doubt::AfterUncleanStop();  // [N2]
   if (durable.is_in_doubt) doubt_.emplace();
   peers_.OnMembersReplayed(view());
 }
@@ -114,6 +115,7 @@ void Replica::Receive(Instant now, const Envelope& envelope) {
 }
 
 Output Replica::TakeOutput() {
+  if (doubt_) EndDoubtIfCaughtUp();
   if (IsLeading()) {
     OpenSlots();
     SendAccepts();
@@ -405,25 +407,47 @@ bool Replica::NeedsSnapshotToLead() const {
 // go on.
 bool Replica::TakeInDoubt(NodeId from, const Message& message) {
   if (const auto* beat = std::get_if<Heartbeat>(&message)) {
-    doubt_->OnLeaderHeard(now_);
-    if (!proposer_.IsIdle() || from == options_.self) return true;
+    if (from == options_.self) return true;
+    doubt_->OnLeaderHeard(view(), *beat);
+    if (doubt_->is_limited()) YieldTo(beat->ballot);  // it needs no ballot beside a leader
+    if (!proposer_.IsIdle()) return true;
     doubt_->OnHeartbeat(beat->chosen_prefix);
     if (!doubt_->HasCaughtUp(learner_.prefix())) election_.Rearm(now_);
     OnMark(beat->ballot, beat->chosen_prefix, from);
-    doubt_->AskIfStillReadReplica(view(), outbox_, from);
-    if (doubt_->HasNeverVoted(view())) EndDoubt();  // [M2]
+    doubt_->AskForReadIndex(view(), outbox_, from);
     return true;
   }
-  if (const auto* index = std::get_if<ReadIndex>(&message)) doubt_->On(view(), *index);
+  if (const auto* index = std::get_if<ReadIndex>(&message)) {
+    doubt_->On(view(), *index);
+    if (doubt_->is_limited() && index->slot > learner_.prefix())
+      fetcher_.WantOnly(*index->slot, from);
+  }
   if (const auto* reply = std::get_if<PreVoteReply>(&message)) {
     highest_seen_ = std::max(highest_seen_, reply->promised);
     if (!proposer_.IsIdle() || !doubt_->OnReply(view(), from, *reply)) return true;
-    highest_seen_.round = detail::RoundBeforeRecovery(proposer_.NextBallot(highest_seen_));
+    highest_seen_.round = doubt_->RoundBeforeRecovery(proposer_.NextBallot(highest_seen_));
     TakeBallot();
     highest_seen_ = *proposer_.ballot();  // told the round before, release 0.3 would take this one
     return true;
   }
-  return detail::Doubt::Forbids(message);
+  return doubt_->Ignores(message);
+}
+
+void Replica::DropDoubtIfNeedless() {
+  if (!IsHealing() && proposer_.IsIdle() && doubt_->IsNeedless(view())) doubt_.reset();
+}
+
+// The lost record may have been the promise of the leader's ballot. A leader that rests would take
+// a second for its next heartbeat, so the last heartbeat is answered.
+void Replica::EndDoubtIfCaughtUp() {
+  if (!proposer_.IsIdle() || is_removed() || !doubt_->IsEndedByRead(view())) return;
+  const std::optional<Heartbeat> beat = doubt_->last_beat();
+  if (beat) {
+    auto promise = acceptor_.OnPrepare(Prepare{beat->ballot}, learner_.prefix()).record;
+    if (promise) outbox_.Persist(*std::move(promise));
+  }
+  EndDoubt();
+  if (beat && !log_checks_.HasForkedFrom(beat->ballot.node)) On(beat->ballot.node, *beat);
 }
 
 void Replica::RecoverIfReady() {
@@ -664,6 +688,7 @@ void Replica::On(NodeId from, const TakeOver& message) {
 void Replica::OnLinkUp(Instant now, NodeId peer) {
   Advance(now);
   peers_.OnLinkUp(view(), outbox_, peer);
+  if (doubt_) doubt_->OnSignOfLife(view(), peer);
   log_checks_.SendSoon();
   EndRest();
   if (IsHealing()) fetcher_.OnHeardWhileHealing(peer);  // [H1] it may be waiting to be asked too
@@ -672,6 +697,7 @@ void Replica::OnLinkUp(Instant now, NodeId peer) {
 
 void Replica::OnLinkDown(Instant now, NodeId peer) {
   Advance(now);
+  if (doubt_) doubt_->OnSignOfLife(view(), peer);
   upgrade_.OnPeerGone(peer);
   fetcher_.OnLinkDown(peer);
   if (handover_.to() == peer) handover_ = {};
@@ -945,10 +971,12 @@ NodeStatus Replica::Diagnose(Instant now, const DamageStatus& damage) const {
       .is_removed = is_removed(),
       .has_met_peers = peers_.AreMet(std::max(now, now_)),
       .fetches_snapshot = fetcher_.IsPulling(),
-      .fetches_log = fetcher_.WantsSlotsAbove(learner_.prefix() + options_.alpha),
+      .fetches_log = !doubt_ && fetcher_.WantsSlotsAbove(learner_.prefix() + options_.alpha),
       .hands_over = IsHandingOver(),
       .waits_for_read_lease = grants_.held_back().has_value(),
       .is_in_doubt = IsInDoubt(),
+      .was_interrupted = doubt_ && doubt_->is_limited(),
+      .follows_in_doubt = doubt_ && doubt_->FollowsLeader(view(now)),
       .is_cut_off_by_fork = IsCutOffByFork(),
       .differs = Differs(),
       .is_last_source = log_.IsLastSource(view(now)),

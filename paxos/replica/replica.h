@@ -81,6 +81,10 @@ class Replica {
   void OnWitnessed(NodeId node, PersistSeq seq) { peers_.NoteDurable(view(), node, seq); }
   // A server of another installation has spoken in the name of a member, or at its address. [N3]
   void OnStranger(Instant now, NodeId node) { peers_.OnStranger(view(now), node); }
+  // The process of a member is starting, and has no link yet. [N2]
+  void OnPeerStarting(Instant now, NodeId peer) {
+    if (doubt_) doubt_->OnSignOfLife(view(now), peer);
+  }
   // What the storage tells of snapshots [F1]. OnSnapshotSaved only right after TakeOutput gave
   // nothing, and where the state jumps, nothing of before may wait to be applied.
   void OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot);
@@ -138,8 +142,11 @@ class Replica {
   // [K2] A machine on disk is behind the learner, until the log's disk has caught up.
   [[nodiscard]] bool IsPausingMachine() const { return machine_.is_pausing; }
   [[nodiscard]] bool IsHealing() const { return learner_.IsHealing(); }
-  // [N2] Once that is false, the batch recovered_in() has what the node may have lost.
-  [[nodiscard]] bool IsInDoubt() const { return doubt_.has_value(); }
+  // [N2] Its log ended in a bad record, and it has not recovered yet.
+  [[nodiscard]] bool IsInDoubt() const { return doubt_ && !doubt_->is_limited(); }
+  // [N2] It does not vote yet, after a bad record or an unclean stop. Once that is false, the batch
+  // recovered_in() has what the node may have lost.
+  [[nodiscard]] bool IsRecovering() const { return doubt_.has_value(); }
   [[nodiscard]] PersistSeq recovered_in() const { return recovered_in_; }
   // [C3] A member has another log, and this node has no leader: its state must not be served.
   [[nodiscard]] bool IsCutOffByFork() const { return log_checks_.IsCutOff(view()); }
@@ -209,6 +216,7 @@ class Replica {
   void Advance(Instant now) {
     now_ = std::max(now_, now);
     peers_.OnTime(now_);
+    if (doubt_) DropDoubtIfNeedless();
   }
 
   // ---- phase 2
@@ -247,6 +255,8 @@ class Replica {
   // ---- in doubt [N2]
   // True: the message needs no other handler.
   bool TakeInDoubt(NodeId from, const Message& message);
+  void DropDoubtIfNeedless();
+  void EndDoubtIfCaughtUp();
   void RecoverIfReady();
   void EndDoubt();
 

@@ -44,8 +44,10 @@ void RecoveryJudge::OnWrite(NodeId node, const std::vector<Record>& batch, Persi
   Recovery& recovery = recoveries_.at(node);
   for (const Record& record : batch) {
     PAXOS_CHECK("N2", !std::holds_alternative<AcceptedRecord>(record), node, record);
-    if (const auto* promised = std::get_if<PromisedRecord>(&record))
+    if (const auto* promised = std::get_if<PromisedRecord>(&record)) {
       PAXOS_CHECK("N2", paxos::detail::IsForRecovery(promised->ballot), node, record);
+      PAXOS_CHECK("N2", !paxos::detail::IsForPartialRecovery(promised->ballot), node, record);
+    }
     const auto* taken = std::get_if<BallotUsedRecord>(&record);
     if (taken == nullptr) continue;
     PAXOS_CHECK("N2", paxos::detail::IsForRecovery(taken->ballot), node, record);

@@ -208,7 +208,7 @@ void Cluster::OnSend(const Envelope& envelope) {
   probes_.OnSend(envelope);
   const bool is_no_vote = NeedsNoVote(envelope.message);
   PAXOS_CHECK("N1", is_no_vote || !host(envelope.from).disk().IsRolledBack(), envelope);
-  if (const Replica* sender = replica(envelope.from); sender != nullptr && sender->IsInDoubt())
+  if (const Replica* sender = replica(envelope.from); sender != nullptr && sender->IsRecovering())
     PAXOS_CHECK("N2", !CountsForALeader(envelope.message), envelope);
   if (std::holds_alternative<TakeOver>(envelope.message)) successor_ = envelope.to;
   healing_->OnSend(envelope);

@@ -70,7 +70,7 @@ void Disk::EndDoubt() {
       PAXOS_CHECK("N2", vote == nullptr || !paxos::detail::IsForRecovery(vote->ballot), batch.seq);
     }
   }
-  is_in_doubt_ = false;
+  is_in_doubt_ = was_interrupted_ = false;
 }
 
 void Disk::Add(Batch batch) {
@@ -269,6 +269,7 @@ void Disk::Store(std::size_t batches) {
 // ---- faults ---------------------------------------------------------------------------------
 
 void Disk::Crash() {
+  was_interrupted_ = notes_crashes_;
   ++life_;
   ++sync_;
   Store(random_.Between(0, waiting_.size()));

@@ -89,6 +89,7 @@ class Disk final : public Storage {
 
   [[nodiscard]] bool Heals() const override { return options_.heals; }
   [[nodiscard]] bool IsInDoubt() const override { return is_in_doubt_; }
+  [[nodiscard]] bool WasInterrupted() const override { return was_interrupted_; }
   void EndDoubt() override;
   [[nodiscard]] bool IsMarkedAsDiffering() const override { return differs_; }
   Status MarkAsDiffering() override {
@@ -99,6 +100,9 @@ class Disk final : public Storage {
 
   // Recover finds all damage, as the real one does. Otherwise a replay finds that in its own slots.
   void CheckAllAtStart() { checks_all_ = true; }
+
+  // [N2] From here on a crash is an unclean stop, as on the real disk.
+  void NoteCrashes() { notes_crashes_ = true; }
 
   // The process died, or lost its power.
   void Crash();
@@ -198,6 +202,8 @@ class Disk final : public Storage {
   bool is_lost_ = false;
   bool is_rolled_back_ = false;
   bool is_in_doubt_ = false;
+  bool notes_crashes_ = false;
+  bool was_interrupted_ = false;
   bool differs_ = false;
   std::deque<Batch> waiting_;
   std::uint64_t life_ = 0;  // of the process; what an earlier one asked for is not reported

@@ -24,6 +24,9 @@ bool LastRecords::IsAnyInDoubt() const {
 }
 
 void LastRecords::Strike(Host& victim, const Fault& fault) {
+  if (Mix(cluster_.swarm().seed, kTearsAll) % 2 == 0) {
+    for (const NodeId node : cluster_.Present()) cluster_.host(node).disk().NoteCrashes();
+  }
   if (fault.Pick(kIsOnlyTorn, 4) != 0) {
     if (!plan_ || !plan_->has_copy) plan_ = Plan{victim.id(), fault};
     return;

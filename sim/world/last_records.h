@@ -1,6 +1,7 @@
 // Logs that end in a bad record [N2]. Mostly it was torn by a loss of power, on any number of nodes
 // at once. But one node at a time loses a vote that it has made durable, and has perhaps sent. Its
 // disk still counts as many batches, so no peer finds it out [N1], and it goes on to vote.
+// In half of these runs, every later crash of a node is also an unclean stop.
 #pragma once
 
 #include <optional>

@@ -48,6 +48,27 @@ TEST_F(DataDirectoryTest, OpensWhatWasInitialised) {
   EXPECT_EQ(*ReadIdentity(directory_), kIdentity);
 }
 
+TEST_F(DataDirectoryTest, N2_RemembersAnUncleanStopThroughCleanOnesUntilTheNodeHasRecovered) {
+  ASSERT_TRUE(Init().ok());
+  const auto start = [this](const std::string& directory) {
+    return *OpenNode(directory, loop_.post());
+  };
+  const std::string killed = temp_ / "killed";
+  {
+    EventLog events;
+    const auto running = start(directory_);
+    running->Start(events);
+    running->Write(AcceptSlots(1, 1), PersistSeq{1});
+    ASSERT_TRUE(loop_.RunUntil([&] { return events.durable() == PersistSeq{1}; }));
+    fs::copy(directory_, killed, fs::copy_options::recursive);
+  }
+  EXPECT_FALSE(start(directory_)->WasInterrupted());
+  EXPECT_TRUE(start(killed)->WasInterrupted());
+  EXPECT_TRUE(start(killed)->WasInterrupted());
+  start(killed)->EndDoubt();
+  EXPECT_FALSE(start(killed)->WasInterrupted());
+}
+
 TEST_F(DataDirectoryTest, ACondemnedOneDoesNotOpenAgainAndSaysWhy) {
   ASSERT_TRUE(Init().ok());
   {

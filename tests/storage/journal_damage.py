@@ -1,10 +1,10 @@
 """One trial of `damage_campaign --journal`, on three real hosts.
 
 A leader would repair a follower that has silently forgotten votes, and so hide the loss. Therefore one host
-misses the last calls, and the damaged host first comes back with only that one. A group that serves then has
-these calls from the damaged host or not at all.
-
-The exception is damage that docs/guarantees.md says only a peer can notice. Then that peer stays up."""
+misses the last calls, and the other two are killed together. The damaged host and the one that is behind come
+back first. The third follows at once, or stays away: a group that serves then has these calls from the
+damaged host or not at all. It does not stay away where docs/guarantees.md says that only its return saves
+them."""
 
 import os
 import random
@@ -22,7 +22,7 @@ CALLS_PER_S = 200
 
 
 def crash(cluster: Hosts, draw: random.Random) -> list[Host]:
-    """Returns a dead host that has missed calls, a host that was killed under load, and a running host."""
+    """Returns a dead host that has missed calls, and two hosts that were killed together under load."""
     hosts = draw.sample(cluster.hosts, 3)
     cluster.found()
     cluster.load(CALLS_PER_S, cluster.groups)
@@ -35,7 +35,10 @@ def crash(cluster: Hosts, draw: random.Random) -> list[Host]:
         cluster.load(CALLS_PER_S, cluster.groups[:2])
         cluster.await_calls(cluster.groups[:2], 20)
     time.sleep(draw.random() / 5)
-    hosts[1].kill()
+    for host in hosts[1:]:
+        host.process.kill()
+    for host in hosts[1:]:
+        host.kill()
     cluster.end_load()
     return hosts
 
@@ -92,13 +95,12 @@ def come_back_to_one(cluster: Hosts, victim: Host) -> dict[str, str]:
     return outcomes
 
 
-def come_back_to_both(cluster: Hosts, victim: Host) -> dict[str, str]:
-    """Each replica is refused by its peers, or catches up."""
-    cluster.load(CALLS_PER_S, cluster.groups)
-    cluster.await_calls(cluster.groups)
-    cluster.end_load()
+def come_back_together(cluster: Hosts, victim: Host, whole: Host) -> dict[str, str]:
+    """Each replica is refused by its peers, or recovers. No group has lost a call."""
     start_damaged(victim)
-    time.sleep(3)  # a peer that does not lead may object later than the leader sends the calls
+    whole.start()
+    for group, told in cluster.outcomes().items():
+        check_ledger(group, cluster.client.order("ask", group)[0], told)
     wait_until(lambda: all(replica.role not in RUNNING or [replica.text] == cluster.client.order("ask", group)
                            for group, replica in victim.replicas().items()), "replicas to end or catch up")
     return outcomes_on(victim)
@@ -112,12 +114,10 @@ def crash_and_recover(draw: random.Random, harm_journal: Callable[[str], object]
         journal = f"{victim.directory}/groups.journal"
         records = read_records(journal)
         harm_journal(journal)
-        if looks_like_an_earlier_kill(records, read_records(journal)):
-            behind.start()
-            outcomes = come_back_to_both(cluster, victim)
+        behind.start()
+        if draw.random() < 0.5 or looks_like_an_earlier_kill(records, read_records(journal)):
+            outcomes = come_back_together(cluster, victim, whole)
         else:
-            whole.kill()
-            behind.start()
             outcomes = come_back_to_one(cluster, victim)
             whole.start()
         wait_until(lambda: "healed" not in outcomes_on(victim).values(), "the end of doubt")

@@ -43,12 +43,14 @@ HostNetwork::~HostNetwork() {
   if (calls_ != nullptr) calls_->trunks()->Close();
 }
 
+Status HostNetwork::ListenForPeers() {
+  const std::size_t peers_max = options_.groups_max * kConnectionsPerGroup + kFurtherPeers;
+  return peers_.emplace(runtime_, PortAt(options_.peer_listen, peers_max)).Open();
+}
+
 Status HostNetwork::Open() {
   using net::detail::Trunks;
-  const std::size_t peers_max = options_.groups_max * kConnectionsPerGroup + kFurtherPeers;
   Status status = LoadCertificate();
-  if (status.ok())
-    status = peers_.emplace(runtime_, PortAt(options_.peer_listen, peers_max)).Open();
   if (status.ok())
     status =
         clients_.emplace(runtime_, PortAt(options_.client_listen, options_.clients_max)).Open();

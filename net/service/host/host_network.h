@@ -26,7 +26,10 @@ class HostNetwork {
   ~HostNetwork();
   HostNetwork(const HostNetwork&) = delete;
   HostNetwork& operator=(const HostNetwork&) = delete;
+  // [N2] It comes first, so that peers see the host starting (net/starting.h).
+  Status ListenForPeers();
   Status Open();
+  [[nodiscard]] net::detail::SharedPort& peer_port() { return *peers_; }
 
   // ---- from any thread, after Open
   // The group's own folder, or the host's. Empty without TLS.

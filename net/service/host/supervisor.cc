@@ -3,6 +3,8 @@
 #include <future>
 #include <utility>
 
+#include "net/service/names.h"
+
 namespace paxos::service::detail {
 
 // A start mostly waits for syncs.
@@ -10,10 +12,15 @@ Supervisor::Supervisor(const Launcher& launcher)
     : launcher_(launcher), pool_(launcher.host().options.disk_threads, "q-supervisor") {}
 
 void Supervisor::StartAll() {
+  net::detail::SharedPort& port = launcher_.host().network.peer_port();
   const paxos::detail::MutexLock lock(mutex_);
   for (const std::string& name : launcher_.host().groups.Names()) {
     SupervisedGroup& group = groups_.try_emplace(name, name, launcher_, pool_).first->second;
-    group.worker().Do([&group] { group.Start(); });
+    port.BeginStart(ClusterIdOf(name));
+    group.worker().Do([&group, &port, name] {
+      group.Start();
+      port.EndStart(ClusterIdOf(name));
+    });
   }
 }
 

@@ -6,6 +6,7 @@
 #include "net/service/host/hosted_group.h"
 #include "net/service/server/watched_machine.h"
 #include "net/slices.h"
+#include "net/starting.h"
 #include "paxos/health.h"
 
 namespace paxos::service {
@@ -52,6 +53,8 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   if (!tls) return tls.error();
   ShellOptions shell = detail::ShellOptionsOf(options, setup, *tls, on_end);
   if (options.hosted) options.hosted->Equip(shell);
+  std::optional<net::detail::StartingPort> starting;  // [N2]
+  if (!options.hosted) starting.emplace(shell.transport.listen);
   auto disk = Shell::OpenDisk(runtime, shell);
   if (!disk) return disk.error();
   (*disk)->KeepFile("service");
@@ -67,6 +70,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
       new Server(runtime, options, shell, *std::move(disk), sessions, machine, std::move(on_end)));
   if (Status s = server->shell_.Start(server->sessions_, server->loop_); !s.ok()) return s;
   server->apply_.Start(net::Slices{});
+  starting.reset();
   if (Status s = server->TakePart(runtime, setup, detail::OwnClientOptions(options)); !s.ok())
     return s;
   const net::Address clients =

@@ -155,4 +155,95 @@ TEST_F(DoubtTest, N2_WaitsForALatePromiseWhileTheOthersHaveALeaderAgain) {
   EXPECT_FALSE(replica_->IsInDoubt());
 }
 
+TEST_F(DoubtTest, N2_PromisesNoRecoveryThatLeavesOutAVoter) {
+  Hear(n3, Prepare{B(500'000, 3)});
+  EXPECT_FALSE(Sent<Promise>(n3));
+}
+
+// n2 of three, which did not stop cleanly.
+class UncleanStopTest : public DoubtTest {
+ protected:
+  UncleanStopTest() {
+    replica_.emplace(options_, DurableState{.promised = B(1, 1), .was_interrupted = true}, now_);
+  }
+
+  // n3 answers each question, and `also` happens as often. Returns how long that went on.
+  template <class Also>
+  Duration TimeUntilItPrepares(const Also& also) {
+    const Instant began = now_;
+    while (!Sent<Prepare>(n3) && now_ - began < 1min) {
+      also();
+      Wait(options_.election_timeout_max);
+      if (Sent<PreVote>(n3)) Hear(n3, PreVoteReply{Last<PreVote>().ballot, B(1, 1)});
+    }
+    return now_ - began;
+  }
+};
+
+TEST_F(UncleanStopTest, N2_ElectsNoLeaderBeforeItHasRecovered) {
+  Hear(n3, Prepare{B(2, 3)});
+  EXPECT_FALSE(Sent<Promise>(n3));
+  EXPECT_EQ(replica_->Diagnose(now_, {}).verdict.state, ServerState::kWaiting);
+}
+
+TEST_F(UncleanStopTest, N2_VotesAgainOnceItHasWhatTheLeaderHadChosen) {
+  Hear(n1, Heartbeat{B(4, 1), 1});
+  Hear(n1, ReadIndex{Last<AskReadIndex>().read, S(1)});
+  EXPECT_TRUE(replica_->IsRecovering());
+  Hear(n1, ChosenRange{{{S(1), entry_}}});
+  EXPECT_TRUE(Sent<HeartbeatAck>(n1));
+  EXPECT_EQ(replica_->acceptor().promised(), B(4, 1));
+}
+
+TEST_F(UncleanStopTest, N2_DeposesNoLeaderWhoseReplyOvertakesItsHeartbeat) {
+  Wait(options_.election_timeout_max);
+  const Ballot asked = Last<PreVote>().ballot;
+  Hear(n1, PreVoteReply{asked, B(1, 1)});
+  Hear(n3, PreVoteReply{asked, B(1, 1)});
+  EXPECT_FALSE(Sent<Prepare>(n1));
+}
+
+TEST_F(UncleanStopTest, N2_RecoversBesideALeaderThatAnswersNoRead) {
+  const Duration waited = TimeUntilItPrepares([this] { Hear(n1, Heartbeat{B(1, 1), 1}); });
+  EXPECT_TRUE(waited >= 5s && waited < 15s) << waited.count();
+}
+
+TEST_F(UncleanStopTest, N2_RecoversWithoutAVoterThatStaysAwayForTheWholeWait) {
+  const Duration waited = TimeUntilItPrepares([] {});
+  EXPECT_TRUE(waited >= 5s && waited <= 6s) << waited.count();
+  const Ballot ballot = Last<Prepare>().ballot;
+  EXPECT_EQ(ballot, B(500'000, 2));
+  Hear(n3, Promise{.ballot = ballot, .accepted = {{S(1), B(1, 1), entry_}}});
+  EXPECT_FALSE(replica_->IsRecovering());
+  EXPECT_NE(replica_->acceptor().Find(S(1)), nullptr);
+}
+
+TEST_F(UncleanStopTest, N2_TheWaitBeginsWhenAMajorityHasAnswered) {
+  for (int i = 0; i < 100; ++i) Wait(options_.election_timeout_max);
+  EXPECT_GE(TimeUntilItPrepares([] {}), 5s);
+}
+
+TEST_F(UncleanStopTest, N2_WaitsLongerForAVoterThatIsStarting) {
+  const Duration waited = TimeUntilItPrepares([this] { replica_->OnPeerStarting(now_, n1); });
+  EXPECT_TRUE(waited >= 30s && waited <= 31s) << waited.count();
+}
+
+TEST_F(UncleanStopTest, N2_NeedsAQuorumOfTheVotersOfAnAcceptedChange) {
+  const Configuration change{.version = 1, .members = {{n1}, {n2}}};
+  const SharedEntry changing{Entry{B(1, 1), {}, {ConfigurationCommand(change)}}};
+  TimeUntilItPrepares([] {});
+  Hear(n3, Promise{.ballot = Last<Prepare>().ballot, .accepted = {{S(1), B(1, 1), changing}}});
+  EXPECT_TRUE(replica_->IsRecovering());
+}
+
+TEST_F(UncleanStopTest, N2_AClusterOfOneOrTwoDoesNotWait) {
+  for (const Membership& members : {Membership({n2}), Membership({n1, n2})}) {
+    ReplicaOptions options = options_;
+    options.membership = members;
+    replica_.emplace(options, DurableState{.was_interrupted = true}, now_);
+    Campaign();
+    EXPECT_TRUE(Sent<Prepare>(n2));
+  }
+}
+
 }  // namespace paxos::values::doubt_test

@@ -136,6 +136,18 @@ class JournalTest : public testing::Test {
   std::optional<JournaledHost> host_;
 };
 
+TEST_F(JournalTest, N2_AGroupRemembersAnUncleanStopAfterItsReplay) {
+  Start();
+  host_.reset();
+  Start();
+  EXPECT_FALSE(Group(0).WasInterrupted());
+  Kill();
+  Start();
+  host_.reset();
+  Start();
+  EXPECT_TRUE(Group(0).WasInterrupted());
+}
+
 TEST_F(JournalTest, D1_PowerIsLostAfterEachCallOfWritesRotationsAReplayAndAStop) {
   const std::size_t calls_of_init = files_.count();
   for (auto& reported : reported_) reported[0] = {};
