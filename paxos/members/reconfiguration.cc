@@ -83,18 +83,43 @@ Reconfiguration::Progress Reconfiguration::Ask(const ReplicaView& view, const Fo
   if (AddsReadReplica(change) && view.level() < kReadReplicaLevel)
     return {AwaitReadReplicaLevel(view)};
   if (view.level() < kMembersLevel) return RaiseForChange(view, Survey(view, followers), change);
+  if (failure_ && failure_->request == change && view.now < failure_->until)
+    return {{ChangeState::kRefused, failure_->text}};
+  // A promotion that waits for the learner's disk must not keep that learner from being removed.
+  const MemberInfo* learner = view.configurations().newest().FindAny(MemberRole::kLearner);
+  if (proof_ && learner != nullptr && WhoGoes(change) == learner->node) *this = {};
   Plan plan = PlanChange(WithBothAddresses(change, view.KnownMembers()), Survey(view, followers));
-  if (plan.next) Want(*std::move(plan.next));
+  if (plan.next) Want(view, *std::move(plan.next), change);
+  if (plan.answer.state == ChangeState::kUnderWay && proof_ && proof_->IsLate())
+    plan.answer.text = proof_->WhatIsAwaited();
   return {.answer = plan.answer, .needs_slots = plan.needs_slots};
 }
 
 bool Reconfiguration::Settle(const ReplicaView& view, const Followers& followers) {
+  if (proof_) TendProof(view, followers);
   if (next_ || !KnowsNewestMembers(view)) return false;
   // The founders have no step to take. Only a mark [C4] or their priorities can move the lead.
   if (view.configurations().newest().version == 0)
     return view.Differs() || std::ranges::any_of(view.options.known_members, &MemberInfo::priority);
-  next_ = PlanStep(Survey(view, followers), view.self(), view.proposer.leading()->next_slot);
+  auto step = PlanStep(Survey(view, followers), view.self(), view.proposer.leading()->next_slot);
+  if (step) Want(view, *std::move(step), std::nullopt);
   return !next_;
+}
+
+void Reconfiguration::OnVote(NodeId node, Slot slot) {
+  if (!proof_) return;
+  proof_->OnVote(node, slot);
+  if (proof_->IsGiven()) proof_.reset();
+}
+
+// A later step is planned again once its nodes are ready.
+void Reconfiguration::TendProof(const ReplicaView& view, const Followers& followers) {
+  if (!proof_->HasFailed(view, Survey(view, followers).is_ready))
+    return proof_->AskAgainIfDue(view);
+  if (request_)
+    failure_ = {*request_, proof_->WhyItFailed(), view.now + view.options.election_timeout_max};
+  next_.reset();
+  proof_.reset();
 }
 
 bool Reconfiguration::MayPromoteReadReplica(const ReplicaView& view) const {
@@ -104,8 +129,12 @@ bool Reconfiguration::MayPromoteReadReplica(const ReplicaView& view) const {
   });
 }
 
-void Reconfiguration::Want(Configuration next) {
+void Reconfiguration::Want(const ReplicaView& view, Configuration next,
+                           std::optional<MemberChange> request) {
+  proof_.reset();
+  if (next.voters() != view.configurations().newest_voters()) proof_.emplace(view, next);  // [M3]
   next_ = std::move(next);
+  request_ = std::move(request);
   slot_.reset();
 }
 

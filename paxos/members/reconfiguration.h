@@ -4,9 +4,11 @@
 #pragma once
 
 #include <optional>
+#include <string>
 
 #include "paxos/core/replica_view.h"
 #include "paxos/members/change.h"
+#include "paxos/members/disk_proof.h"
 #include "paxos/members/followers.h"
 #include "paxos/members/plan.h"
 
@@ -29,8 +31,12 @@ class Reconfiguration {
   // [M2] Whether an entry that is not chosen yet may give a read replica a vote.
   [[nodiscard]] bool MayPromoteReadReplica(const ReplicaView& view) const;
 
+  // [M3] Other voters first prove their disks, by votes in the slots below EndOfProof.
+  [[nodiscard]] Slot EndOfProof() const { return proof_ ? proof_->end_of_slots() : Slot{}; }
+  void OnVote(NodeId node, Slot slot);
+
   // A configuration goes ahead of the commands that wait.
-  [[nodiscard]] bool WantsSlot() const { return next_ && !slot_; }
+  [[nodiscard]] bool WantsSlot() const { return next_ && !proof_ && !slot_; }
   [[nodiscard]] Command NextCommand() const { return ConfigurationCommand(*next_); }
   void OnProposed(Slot slot) { slot_ = slot; }
   void OnChosenUpTo(Slot prefix) {
@@ -42,15 +48,29 @@ class Reconfiguration {
   friend bool operator==(const Reconfiguration&, const Reconfiguration&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, Reconfiguration& r, unsigned /*version*/) {
-    ar& Named("next", r.next_) & Named("slot", r.slot_);
+    ar& Named("next", r.next_) & Named("slot", r.slot_) & Named("proof", r.proof_) &
+        Named("request", r.request_) & Named("failure", r.failure_);
   }
 
  private:
-  void Want(Configuration next);
+  // For some time, a request whose proof has failed is refused.
+  struct Failure {
+    MemberChange request{};
+    std::string text{};
+    Instant until{};
+    friend bool operator==(const Failure&, const Failure&) = default;
+    friend PAXOS_SERIALIZE(Failure, request, text, until);
+  };
+
+  void Want(const ReplicaView& view, Configuration next, std::optional<MemberChange> request);
+  void TendProof(const ReplicaView& view, const Followers& followers);
   [[nodiscard]] Situation Survey(const ReplicaView& view, const Followers& followers) const;
 
-  std::optional<Configuration> next_;  // until its slot is chosen
-  std::optional<Slot> slot_;           // none while it waits for one
+  std::optional<Configuration> next_;    // until its slot is chosen
+  std::optional<Slot> slot_;             // none while it waits for one
+  std::optional<DiskProof> proof_;       // that `next_` waits for
+  std::optional<MemberChange> request_;  // that has led to `next_`; none for a later step
+  std::optional<Failure> failure_;
 };
 
 }  // namespace paxos::detail

@@ -209,6 +209,8 @@ void Replica::Answer(NodeId to, Acceptor::Answer answer) {
 // On a slow link, acks of heartbeats wait behind the Accepts: whoever votes follows as well.
 void Replica::On(NodeId from, const Accepted& message) {
   if (proposer_.Misses(from, message)) election_.OnAck(now_, from);
+  if (IsLeading() && proposer_.ballot() == message.ballot)
+    leadership_->reconfiguration.OnVote(from, message.slot);           // [M3]
   const Membership& voters = configurations().VotersOf(message.slot);  // [M1]
   if (const auto chosen = proposer_.OnAccepted(voters, from, message))
     Learn(chosen->slot, chosen->entry);
@@ -797,6 +799,7 @@ ChangeAnswer Replica::HandOver(Instant now, NodeId to) {
 // A change of members concerns the slots up to the one in which a leaving member may be dropped.
 bool Replica::IsChangingLeaderOrMembers() const {
   if (handover_.IsUnderWay() || leadership_->reconfiguration.WantsSlot()) return true;
+  if (proposer_.leading()->next_slot < leadership_->reconfiguration.EndOfProof()) return true;
   return configurations().newest().version != 0 &&
          proposer_.leading()->next_slot < configurations().FirstSlotToDropIn();
 }
@@ -811,6 +814,7 @@ void Replica::OpenSlotsDuringChange() {
     if (proposer_.ProposeAlone(now_, prefix, change.NextCommand())) change.OnProposed(slot);
   }
   proposer_.OpenSlots(now_, prefix);
+  proposer_.FillUpTo(now_, prefix, leadership_->reconfiguration.EndOfProof());
   if (configurations().newest().version == 0) return;
   proposer_.FillUpTo(now_, prefix, detail::Reconfiguration::EndOfSlotsNeeded(configurations()));
 }

@@ -66,6 +66,35 @@ TEST_F(ChangeTest, AClusterShrinksToOneNodeWhichIsThenReplaced) {
   EXPECT_EQ(Leader(), n4);
 }
 
+TEST_F(ChangeTest, M3_ARemovalThatCountsOnAHungDiskIsRefused) {
+  Found();
+  Pass(1s);
+  hanging_disk_ = n2;
+  EXPECT_EQ(Change(RemoveMember{n3}),
+            "refused: with this change the cluster would lose its quorum. These have not finished "
+            "a write to their disks: node 2. Check those disks, or remove or replace those members "
+            "first");
+  EXPECT_EQ(Change(RemoveMember{n2}), "done: node 2 is removed");
+}
+
+TEST_F(ChangeTest, M3_ALostAcceptOnlyDelaysARemoval) {
+  Found();
+  is_lost_ = [this, until = now_ + 100ms](const Envelope& envelope) {
+    return now_ < until && envelope.to == n2 && std::holds_alternative<Accept>(envelope.message);
+  };
+  EXPECT_EQ(Change(RemoveMember{n3}), "done: node 3 is removed");
+}
+
+TEST_F(ChangeTest, M3_AJoinerWhoseDiskHangsGetsNoVoteAndCanBeRemoved) {
+  Found();
+  Start(OptionsOf(n4));
+  hanging_disk_ = n4;
+  NodeAt(n1).ChangeMembers(now_, Adding(n4, n3));
+  Pass(1s);
+  EXPECT_FALSE(NodeAt(n1).replica().configurations().newest().IsVoter(n4));
+  EXPECT_EQ(Change(RemoveMember{n4}), "done: node 4 is removed");
+}
+
 TEST_F(ChangeTest, ARemovalThatWouldLoseTheQuorumIsRefused) {
   Found();
   Stop(n2);

@@ -136,10 +136,13 @@ TEST_F(ReadReplicaTest, U1_NoRaiseShutsOutOneThatIsBeingPromoted) {
   FoundWithReplica();
   UpgradeVoters();
   Pass(10s);
-  is_lost_ = [](const Envelope& envelope) {
-    return std::holds_alternative<Accepted>(envelope.message);
+  const Slot proof = NodeAt(Leader()).replica().learner().prefix().next();  // [M3]
+  is_lost_ = [proof](const Envelope& envelope) {
+    const auto* vote = std::get_if<Accepted>(&envelope.message);
+    return vote != nullptr && vote->slot > proof;
   };
   ASSERT_EQ(NodeAt(Leader()).ChangeMembers(now_, Adding(n4)).state, ChangeState::kUnderWay);
+  Settle();
   Stop(n4);
   Pass(150ms);
   HangReplica();
