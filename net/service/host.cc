@@ -119,9 +119,7 @@ class Host::Running {
         launcher_.Take(group, options, detail::Launcher::Use::kServer);
     if (!taken) return AboutGroup(group, taken.error());
     groups_->Expect(group);
-    network_->peer_port().BeginStart(ClusterIdOf(group));
     Result<std::unique_ptr<Service>> service = start(*taken);
-    network_->peer_port().EndStart(ClusterIdOf(group));
     launcher_.Note(group, VerdictOfEnd(service ? Status::Ok() : service.error()));
     if (!service) return AboutGroup(group, service.error());
     return service;
@@ -245,7 +243,12 @@ Result<std::unique_ptr<Service>> Host::Start(const std::string& group,
                                              std::unique_ptr<ServiceMachine> machine,
                                              const ServiceOptions& options) {
   return running_->Launch(group, options, [&](const ServiceOptions& taken) {
-    return Service::Start(taken, std::move(machine));
+    // [N2] A Join is no such start: peers would wait for a disk that is gone.
+    net::detail::SharedPort& port = running_->launcher().host().network.peer_port();
+    port.BeginStart(ClusterIdOf(group));
+    Result<std::unique_ptr<Service>> service = Service::Start(taken, std::move(machine));
+    port.EndStart(ClusterIdOf(group));
+    return service;
   });
 }
 
