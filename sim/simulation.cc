@@ -77,10 +77,21 @@ Duration TimeToHeal(const Cluster& cluster) {
          TimeToFetch(cluster, refused) + TimeToFetchTheLog(cluster);
 }
 
+// [N2] After an unclean stop a node waits for the voters that stay down, and six times as long for
+// those whose links have not ended.
+Duration TimeToWaitForAbsent(const Cluster& cluster) {
+  const bool waits = std::ranges::any_of(cluster.Present(), [&](NodeId node) {
+    return cluster.host(node).IsUp() && cluster.host(node).disk().WasInterrupted();
+  });
+  const Duration wait =
+      std::max<Duration>(seconds{5}, 10 * cluster.swarm().replica.election_timeout_max);
+  return (waits ? 6 : 0) * wait;
+}
+
 // [INV-22] A leader that lasts within `healing_max`; all that lag behind, and the workload's
 // answers, within its SettleTime more. Then nobody has a reason to depose it.
 void AwaitSettlement(Cluster& cluster, const Swarm& swarm, Workload& workload) {
-  const Time must_be_led_by = cluster.now() + swarm.healing_max;
+  const Time must_be_led_by = cluster.now() + swarm.healing_max + TimeToWaitForAbsent(cluster);
   const Duration step = swarm.healing_max / 20;
   const Duration for_consensus = TimeForDroppedAccepts(swarm) + TimeForChanges(cluster);
   std::optional<Ballot> led;
