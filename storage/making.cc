@@ -65,8 +65,7 @@ Status CheckIsVacantFor(const Identity& identity, const std::string& directory) 
 Status WriteDraft(const std::string& draft, const DiskToMake& disk, FileSystem& files) {
   DurableEnv env(files, FileGrowth{});
   const Anchor start{.cluster = disk.identity.cluster, .node = disk.identity.node};
-  Status status = files.CreateDirectory(draft);
-  if (status.ok()) status = files.CreateDirectory(draft + "/db");
+  Status status = files.CreateDirectory(draft + "/db");
   if (status.ok()) status = LevelDbLog::Create(draft + "/db", env, disk.group);
   if (status.ok()) status = AnchorFile::Create(files, draft + "/anchor", start);
   if (status.ok() && disk.genesis) status = WriteMembers(files, draft, *disk.genesis);
@@ -74,12 +73,30 @@ Status WriteDraft(const std::string& draft, const DiskToMake& disk, FileSystem& 
   return status.ok() && disk.fill ? disk.fill(draft) : status;
 }
 
+// An empty directory could be a disk that is not mounted, which a host must not fill again [N1]. So
+// a new directory gets its name only when it shows that it is being made.
+Status ProvideWithDraftFolder(const std::string& directory, FileSystem& files) {
+  const Result<bool> was_there = Exists(directory);
+  if (!was_there || *was_there)
+    return was_there ? ProvideFolder(directory, files) : was_there.error();
+  const std::string name = (std::filesystem::path(directory) / "").parent_path().filename();
+  const std::string hidden = DirectoryOf(directory) + "/." + name + ".new";
+  Status status = ProvideFolder(hidden, files);
+  if (status.ok()) status = ProvideFolder(hidden + "/" + kDraftFolder, files);
+  if (status.ok()) status = files.Rename(hidden, directory);
+  if (status.ok()) return files.SyncDirectory(DirectoryOf(directory));
+  ::rmdir((hidden + "/" + kDraftFolder).c_str());
+  ::rmdir(hidden.c_str());
+  return status.Annotate("create directory " + directory);
+}
+
 // [N1] Somebody may have started a node on it. A first state is one batch, and has no promise.
-Status RemoveUnusedDraft(const std::string& draft) {
+Status EmptyUnusedDraft(const std::string& draft, FileSystem& files) {
   const auto lock = DirectoryLock::Take(draft);
-  if (!lock) return lock.error().code() == ErrorCode::kNotFound ? Status::Ok() : lock.error();
+  if (!lock)
+    return lock.error().code() == ErrorCode::kNotFound ? ProvideFolder(draft, files) : lock.error();
   const Anchor anchor = ReadAnchor(draft + "/anchor").value_or(Anchor{});
-  if (anchor.persisted <= PersistSeq{1} && anchor.promised == Ballot{}) return RemoveFolder(draft);
+  if (anchor.persisted <= PersistSeq{1} && anchor.promised == Ballot{}) return EmptyFolder(draft);
   return {ErrorCode::kConflict, "a node has run on " + draft + ": name a new or empty directory"};
 }
 
@@ -87,10 +104,10 @@ Status MakeInSubfolder(const std::string& directory, const DiskToMake& disk, Fil
   if (::chmod(directory.c_str(), 0700) != 0)
     return SystemFailure("set mode 0700 of", directory, errno);
   const std::string draft = directory + "/" + kDraftFolder;
-  if (Status removed = RemoveUnusedDraft(draft); !removed.ok()) return removed;
+  if (Status emptied = EmptyUnusedDraft(draft, files); !emptied.ok()) return emptied;
   Status status = WriteDraft(draft, disk, files);
   if (status.ok()) return files.Rename(draft, MakingPath(directory));
-  static_cast<void>(RemoveFolder(draft));  // it may have filled the disk
+  static_cast<void>(EmptyFolder(draft));  // it may have filled the disk
   return status;
 }
 
@@ -115,7 +132,7 @@ Status MoveAllOf(const std::vector<std::string>& names, const std::filesystem::p
 
 Status MakeDataDirectory(const std::string& directory, DiskToMake disk, FileSystem& files) {
   if (Status s = CheckAndCompleteIdentity(disk); !s.ok()) return s;
-  if (Status s = ProvideFolder(directory, files); !s.ok()) return s;
+  if (Status s = ProvideWithDraftFolder(directory, files); !s.ok()) return s;
   const auto lock = DirectoryLock::Take(directory);
   // Also the directory of a running node is refused for what it holds, since no retry can help.
   Status status = CheckIsVacantFor(disk.identity, directory);

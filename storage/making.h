@@ -1,7 +1,8 @@
 // How a data directory is made, so that the same call can be repeated after a crash at any point.
 // All happens inside the directory, which may be a mount point:
 //
-//   1. The disk is made in making.new/. A repeat removes that folder, and begins again.
+//   1. The disk is made in making.new/. A repeat empties that folder, and begins again. A
+//      directory that was not there appears with this folder in it.
 //   2. The folder is renamed to making/. A repeat goes on from here.
 //   3. Its entries move up, and last of all `identity`, without which no node starts.
 //

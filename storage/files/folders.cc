@@ -22,4 +22,13 @@ Status RemoveFolder(const std::string& path) {
   return error ? SystemFailure("remove", path, error.value()) : Status::Ok();
 }
 
+Status EmptyFolder(const std::string& path) {
+  const Result<std::vector<std::string>> names = ListDirectory(path);
+  if (!names) return names.error().code() == ErrorCode::kNotFound ? Status::Ok() : names.error();
+  for (const std::string& name : *names)
+    if (Status removed = RemoveFolder(std::filesystem::path(path) / name); !removed.ok())
+      return removed;
+  return Status::Ok();
+}
+
 }  // namespace paxos::storage::detail

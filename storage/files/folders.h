@@ -14,5 +14,7 @@ Status ProvideFolder(const std::string& path, FileSystem& files = FileSystem::Po
 // Removes the folder, if there is one, with all that it holds. It follows no link and syncs
 // nothing.
 Status RemoveFolder(const std::string& path);
+// Removes all that is in it. Ok if it is not there.
+Status EmptyFolder(const std::string& path);
 
 }  // namespace paxos::storage::detail

@@ -95,6 +95,20 @@ TEST_F(DataDirectoryTest, TakesAnEmptyDirectory) {
   EXPECT_TRUE(Open().ok());
 }
 
+// A host would take an empty directory for a disk that is not mounted, and never fill it.
+TEST_F(DataDirectoryTest, AFailedInitLeavesNoEmptyDirectoryAndCanBeRepeated) {
+  for (int call = 1;; ++call) {
+    fs::remove_all(directory_);
+    FailingFileSystem failing(QuickFileSystem::Get());
+    failing.Fail(call, Fault::kError);
+    if (InitDirectory(directory_, kIdentity, kGroup, failing).ok() && !failing.has_failed()) break;
+    EXPECT_FALSE(fs::exists(directory_) && fs::is_empty(directory_)) << call;
+    const Status again = Init();
+    EXPECT_TRUE(again.ok() || again.reason() == ErrorReason::kExists) << call;
+    EXPECT_TRUE(Open().ok()) << call;
+  }
+}
+
 TEST_F(DataDirectoryTest, IsNeverInitialisedTwice) {
   ASSERT_TRUE(Init().ok());
   EXPECT_EQ(Init().code(), ErrorCode::kConflict);

@@ -19,14 +19,7 @@ bool IsLink(const std::filesystem::path& path) {
 
 // What a link leads to may be in use.
 Status EmptyFolder(const std::filesystem::path& folder) {
-  if (IsLink(folder)) return Status::Ok();
-  const Result<std::vector<std::string>> names = storage::ListDirectory(folder);
-  if (!names) return names.error().code() == ErrorCode::kNotFound ? Status::Ok() : names.error();
-  for (const std::string& name : *names) {
-    if (Status removed = storage::detail::RemoveFolder(folder / name); !removed.ok())
-      return removed;
-  }
-  return Status::Ok();
+  return IsLink(folder) ? Status::Ok() : storage::detail::EmptyFolder(folder);
 }
 
 }  // namespace
