@@ -4,12 +4,15 @@
 #include <utility>
 
 #include "net/service/client/inquiries.h"
+#include "storage/files/file_system.h"
 
 namespace paxos::service {
 namespace {
 
 constexpr Duration kAnswerPatience = std::chrono::seconds{2};
 constexpr Duration kAskAgainAfter = std::chrono::milliseconds{100};
+constexpr Duration kLooksAtTheNoteEvery = std::chrono::milliseconds{5};
+constexpr const char* kAdmittedFile = "/admitted";
 
 }  // namespace
 
@@ -37,7 +40,18 @@ Result<std::unique_ptr<FirstStart>> FirstStart::BeginWith(net::Runtime& runtime,
 FirstStart::FirstStart(net::Runtime& runtime, MemberInfo self, OnVerdict on_verdict)
     : self_(std::move(self)), on_verdict_(std::move(on_verdict)), verdict_(runtime) {}
 
+void FirstStart::NoteIn(const std::string& directory, storage::Worker* writer) {
+  begin_note_ = [path = directory + kAdmittedFile, writer] {
+    return storage::detail::BeginToReplaceFile(path, "", writer);
+  };
+}
+
+Result<bool> FirstStart::HasPassed(const std::string& directory) {
+  return storage::Exists(directory + kAdmittedFile);
+}
+
 std::string FirstStart::WhyItWaits() const {
+  if (note_.valid()) return "its disk has not finished a write";
   std::string missing;
   for (const Founder& founder : founders_) {
     if (founder.has_answered) continue;
@@ -73,10 +87,17 @@ void FirstStart::OnAnswer(Founder& founder, const Result<MembersReport>& report)
     founder.has_answered = same.has_value();
     founder.trouble = same ? "" : " (" + same.error().message() + ")";
     if (!founder.has_answered) return Ask(founder);
-    if (std::ranges::all_of(founders_, &Founder::has_answered)) Decide(Status::Ok());
+    if (std::ranges::all_of(founders_, &Founder::has_answered)) Admit();
   };
   if (first_state_ == 0) return conclude(detail::Outline{});
   detail::CompareOutline(*founder.caller, first_state_, conclude);
+}
+
+void FirstStart::Admit() {
+  if (!begin_note_) return Decide(Status::Ok());
+  if (!note_.valid()) note_ = begin_note_();
+  if (note_.wait_for(Duration{}) == std::future_status::ready) return Decide(note_.get());
+  verdict_.SetAfter(kLooksAtTheNoteEvery, [this] { Admit(); });
 }
 
 // Not within the turn of a Caller, which could not be destroyed there.

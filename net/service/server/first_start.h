@@ -1,15 +1,20 @@
 // Rule N1 for a founder whose log is empty. Its id follows from its name, so a second disk would
 // pass for the first, and would have forgotten that one's votes. Before it takes part, it asks each
 // of the other founders whether it has run before, and waits for all of their answers.
+//
+// From then on the others count it as one that has run, even before it has written anything. So it
+// first notes in the file `admitted` that this disk has passed, and does not ask again.
 #pragma once
 
 #include <functional>
+#include <future>
 #include <list>
 #include <memory>
 #include <string>
 
 #include "net/service/client/caller.h"
 #include "net/service/server/setup.h"
+#include "storage/files/replace_file.h"
 
 namespace paxos::service {
 
@@ -27,6 +32,10 @@ class FirstStart {
 
   // It also waits for founders with another DiskState::FirstStateDigest. Before the loop runs.
   void ExpectFirstState(std::uint32_t digest) { first_state_ = digest; }
+  // The verdict is ok only once this directory has the note. `writer` is as in BeginToReplaceFile.
+  // Before the loop runs.
+  void NoteIn(const std::string& directory, storage::Worker* writer);
+  static Result<bool> HasPassed(const std::string& directory);
   // Whom it waits for, in words.
   [[nodiscard]] std::string WhyItWaits() const;
 
@@ -41,12 +50,15 @@ class FirstStart {
   FirstStart(net::Runtime& runtime, MemberInfo self, OnVerdict on_verdict);
   void Ask(Founder& founder);
   void OnAnswer(Founder& founder, const Result<MembersReport>& report);
+  void Admit();
   void Decide(const Status& verdict);
 
   const MemberInfo self_;
   const OnVerdict on_verdict_;
   std::uint32_t first_state_ = 0;
   std::list<Founder> founders_;
+  std::function<std::future<Status>()> begin_note_;
+  std::future<Status> note_;
   net::Timer verdict_;
 };
 

@@ -71,7 +71,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   if (Status s = server->shell_.Start(server->sessions_, server->loop_); !s.ok()) return s;
   server->apply_.Start(net::Slices{});
   starting.reset();
-  if (Status s = server->TakePart(runtime, setup, detail::OwnClientOptions(options)); !s.ok())
+  if (Status s = server->TakePart(setup, shell, detail::OwnClientOptions(options)); !s.ok())
     return s;
   const net::Address clients =
       *detail::ListenAddress(options.client_listen, setup.self.client_address);
@@ -122,17 +122,21 @@ Server::Server(net::Runtime& runtime, const ServiceOptions& options, const Shell
 }
 
 // [N1]
-Status Server::TakePart(net::Runtime& runtime, const Setup& setup, const ClientOptions& asking) {
+Status Server::TakePart(const Setup& setup, const ShellOptions& shell,
+                        const ClientOptions& asking) {
   const auto open = [this] { return loop_.OpenNetwork().Annotate("the address for servers"); };
   if (setup.has_joined() || setup.others.empty() || node().durable() > DurableAtFounding())
     return open();
-  auto begun = FirstStart::BeginWith(runtime, setup, asking, [this, open](const Status& verdict) {
+  const Result<bool> has_passed = FirstStart::HasPassed(shell.directory);
+  if (!has_passed || *has_passed) return has_passed ? open() : has_passed.error();
+  auto begun = FirstStart::BeginWith(runtime_, setup, asking, [this, open](const Status& verdict) {
     first_start_.reset();
     if (verdict.ok()) shell_.transport().OnFounding();
     if (const Status opened = verdict.ok() ? open() : verdict; !opened.ok()) on_end_(opened);
   });
   if (!begun) return begun.error();
   first_start_ = *std::move(begun);
+  first_start_->NoteIn(shell.directory, shell.file_writer);
   first_start_->ExpectFirstState(detail::FirstStateOf(apply_.TryAccess().value().machine));
   shell_.WaitFor([this] { return first_start_ ? first_start_->WhyItWaits() : ""; });
   return Status::Ok();

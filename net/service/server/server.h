@@ -83,7 +83,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   Server(net::Runtime& runtime, const ServiceOptions& options, const ShellOptions& shell,
          std::unique_ptr<storage::LevelDbStorage> disk, const SessionServerOptions& sessions,
          ServiceMachine& machine, OnEnd on_end);
-  Status TakePart(net::Runtime& runtime, const Setup& setup, const ClientOptions& asking);
+  Status TakePart(const Setup& setup, const ShellOptions& shell, const ClientOptions& asking);
   [[nodiscard]] PersistSeq DurableAtFounding() const;
   Instant EndTurn(Instant now);
   Instant TendMachine(Instant now, ServiceMachine& machine);

@@ -109,6 +109,20 @@ TEST_F(ServiceMistakesTest, N1_AFounderWithASecondDiskNeverVotes) {
   EXPECT_EQ(*services_['a']->Ask("sum").get(), "1");
 }
 
+// It may have met the others and crashed before its first write. They count it as one that has run.
+TEST_F(ServiceMistakesTest, N1_AFounderThatWasAdmittedIsNotTakenForASecondDisk) {
+  for (const char name : {'a', 'b', 'c'})
+    ASSERT_EQ(Service::Init(OptionsOf(name), FoundingOf(name, "abc")), Status::Ok());
+  for (const char name : {'a', 'b'}) {
+    std::ofstream(OptionsOf(name).directory + "/admitted").flush();
+    Start(name);
+  }
+  EXPECT_TRUE(services_['a']->AskForEventPosition().get().has_value());
+  Start('c');
+  AwaitMembersLevel();
+  EXPECT_TRUE(std::filesystem::exists(OptionsOf('c').directory + "/admitted"));
+}
+
 TEST_F(ServiceMistakesTest, AStartSaysWhatIsWrongWithItsDirectoryOrAddresses) {
   const auto start = [](const ServiceOptions& options) {
     return MessageOf(Service::Start(options, std::make_unique<Tally>()));
