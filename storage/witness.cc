@@ -7,6 +7,7 @@
 #include "paxos/node.h"
 #include "storage/files/file_system.h"
 #include "storage/files/replace_file.h"
+#include "storage/log/mending.h"
 #include "storage/seal.h"
 
 namespace paxos::storage {
@@ -19,19 +20,29 @@ constexpr std::chrono::seconds kLastWitnessWriteMax{1};
 
 std::string WitnessedPath(const std::string& directory) { return directory + "/" + kWitnessedName; }
 
+// It has a checksum, since a wrong figure would condemn a healthy peer.
+Result<Witnessed> TryToReadWitnessed(const std::string& directory) {
+  const Result<std::string> sealed = ReadFile(WitnessedPath(directory));
+  if (sealed) return Unseal<Witnessed>(kWitnessedName, *sealed).value_or(Witnessed{});
+  if (sealed.error().code() != ErrorCode::kIo || detail::IsDamage(sealed.error()))
+    return Witnessed{};
+  return sealed.error();
+}
+
 }  // namespace
 
-// It has a checksum, since a wrong figure would condemn a healthy peer.
 Witnessed ReadWitnessed(const std::string& directory) {
-  const std::string sealed = ReadFile(WitnessedPath(directory)).value_or("");
-  return Unseal<Witnessed>(kWitnessedName, sealed).value_or(Witnessed{});
+  return TryToReadWitnessed(directory).value_or(Witnessed{});
 }
 
 Witness::Witness(const std::string& directory, Warn warn, Worker* writer)
-    : directory_(directory),
-      warn_(std::move(warn)),
-      writer_(writer),
-      seen_(ReadWitnessed(directory)) {}
+    : directory_(directory), warn_(std::move(warn)), writer_(writer) {
+  Result<Witnessed> read = TryToReadWitnessed(directory);
+  if (read)
+    seen_ = *std::move(read);
+  else
+    failure_ = read.error();
+}
 
 Witness::~Witness() {
   if (write_.valid() && write_.wait_for(kLastWitnessWriteMax) != std::future_status::ready) return;

@@ -51,6 +51,12 @@ class Witness {
   Witness(const Witness&) = delete;
   Witness& operator=(const Witness&) = delete;
 
+  // What the file held, and what was noted since.
+  [[nodiscard]] const Witnessed& seen() const { return seen_; }
+  // Why the file could not be read for now, as for a lack of descriptors. A node must not run then,
+  // since it would forget what it has seen [N1].
+  [[nodiscard]] const Status& failure() const { return failure_; }
+
   // Unless it is null, `put` gets the file instead.
   void WriteThrough(detail::PutFile put) { put_ = std::move(put); }
 
@@ -71,6 +77,7 @@ class Witness {
   Worker* const writer_;
   detail::PutFile put_;
   Witnessed seen_;
+  Status failure_;
   bool has_news_ = false;  // that no write has taken yet
   bool is_urgent_ = false;
   Instant next_lazy_write_{};

@@ -49,12 +49,12 @@ Log OneLineEach(Log log) {
   };
 }
 
-net::TcpTransportOptions TransportOf(const ShellOptions& options) {
+net::TcpTransportOptions TransportOf(const ShellOptions& options,
+                                     const storage::Witnessed& witnessed) {
   net::TcpTransportOptions transport = options.transport;
   transport.tls = options.tls;
-  storage::Witnessed witnessed = storage::ReadWitnessed(options.directory);
-  transport.witnessed = std::move(witnessed.durable);
-  transport.witnessed_serials = std::move(witnessed.serials);
+  transport.witnessed = witnessed.durable;
+  transport.witnessed_serials = witnessed.serials;
   return transport;
 }
 
@@ -76,8 +76,8 @@ Shell::Shell(net::Runtime& runtime, ShellOptions options, storage::LevelDbStorag
     : runtime_(runtime),
       options_(std::move(options)),
       disk_(disk),
-      transport_(runtime, TransportOf(options_)),
       witness_(options_.directory, LinesOf(Severity::kWarning, options_.log), options_.file_writer),
+      transport_(runtime, TransportOf(options_, witness_.seen())),
       fork_note_(options_.directory, options_.file_writer),
       clock_warnings_(runtime, LinesOf(Severity::kWarning, options_.log)),
       departure_(runtime),
@@ -95,6 +95,7 @@ Shell::~Shell() {
 
 Status Shell::Start(SessionServer& sessions, net::NodeLoop& loop) {
   PAXOS_CHECK("SHELL", sessions_ == nullptr);
+  if (!witness_.failure().ok()) return witness_.failure();
   sessions_ = &sessions;
   loop_ = &loop;
   runtime_.AddTurnHandler(*this);
@@ -123,8 +124,7 @@ Status Shell::Start(SessionServer& sessions, net::NodeLoop& loop) {
 // [H1] Its old state may not list the members that have joined since, but it has witnessed them.
 Status Shell::CheckCanHeal() const {
   const Node& node = sessions_->node();
-  const bool has_peers = !node.status().health.peers.empty() ||
-                         !storage::ReadWitnessed(options_.directory).durable.empty();
+  const bool has_peers = !node.status().health.peers.empty() || !witness_.seen().durable.empty();
   if (has_peers || !node.damage().is_fetched) return Status::Ok();
   return {ErrorCode::kDamaged, "data directory " + options_.directory + ": " + node.damage().last +
                                    ". No other server has a copy: restore a backup"};

@@ -146,8 +146,8 @@ class Shell final : private NodeEvents, private net::TurnHandler {
   net::Runtime& runtime_;
   const ShellOptions options_;
   storage::LevelDbStorage& disk_;
-  net::TcpTransport transport_;
   storage::Witness witness_;
+  net::TcpTransport transport_;
   detail::ForkNote fork_note_;
   Instant next_look_for_fork_{};
   net::ClockWarnings clock_warnings_;
