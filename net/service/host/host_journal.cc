@@ -8,8 +8,10 @@
 #include "net/service/admin/in_parallel.h"
 #include "net/service/host/budgets.h"
 #include "net/service/names.h"
+#include "net/service/server/setup.h"
 #include "storage/data_directory.h"
 #include "storage/journal/replay.h"
+#include "storage/witness.h"
 
 namespace paxos::service::detail {
 
@@ -151,6 +153,16 @@ Status HostJournal::ReplayFrom(JournalShares& shares, const std::string& group) 
   return synced;
 }
 
+namespace {
+
+bool HasNeverHadPeers(const std::string& directory, const JournalShare& share) {
+  const Result<Setup> setup = ReadSetup(directory);
+  return setup && setup->others.empty() && !share.files.contains("witnessed") &&
+         storage::ReadWitnessed(directory).durable.empty();
+}
+
+}  // namespace
+
 Result<PersistSeq> HostJournal::OpenOnce(const std::string& group,
                                          const storage::Identity& identity,
                                          const JournalShare* share) const {
@@ -159,9 +171,16 @@ Result<PersistSeq> HostJournal::OpenOnce(const std::string& group,
   FitToBudgets(options_, options);
   options.storage.journal_share = share;
   options.storage.heals = true;
+  // Going on past a gap drops entries that only a peer can give back, and that Salvage could save.
+  const bool is_alone = share != nullptr && HasNeverHadPeers(directory_.PathOf(group), *share);
+  options.storage.refuses_journal_gaps = is_alone;
   const auto disk =
       storage::OpenStorage(directory_.PathOf(group), identity.cluster, identity.node, GroupId{},
                            options.storage, [](const std::function<void()>& /*news*/) {});
+  if (!disk && is_alone && disk.error().code() == ErrorCode::kDamaged) {
+    return disk.error().WithMessage(disk.error().message() +
+                                    ". No other server has a copy: restore a backup, or Salvage");
+  }
   if (!disk) return disk.error();
   if ((*disk)->was_mended())
     log_(Severity::kWarning, group + ": the disk is damaged: the log goes on with what is left");

@@ -165,6 +165,7 @@ TEST_F(HostJournalTest, N2_ASoleVoterDoesNotGoOnWithoutAVoteThatItHasLost) {
   EXPECT_TRUE(Says(MessageOf(SalvageTo("before", false)), "may be missing"));
   for (int starts = 0; starts < 2; ++starts)
     EXPECT_TRUE(Says(StartAndAdd("one"), "estore a backup"));
+  EXPECT_NE(storage::ReadIdentity(one_)->journal_share, 0U);  // nothing was dropped
   EXPECT_TRUE(Says(MessageOf(SalvageTo("after", false)), "missing"));
 }
 
