@@ -36,16 +36,21 @@ std::string AsTyped(std::string_view program) {
 }  // namespace
 
 int RunMachineCommandLine(const MachineTest<>& test, int argc, char** argv) {
+  return detail::RunTestCommandLine({"SimulateMachine", "200", MachineKind}, test, argc, argv);
+}
+
+int detail::RunTestCommandLine(const TestRunner& runner, const MachineTest<>& test, int argc,
+                               char** argv) {
   // As it was typed, so that the commands which a failure prints can be pasted.
   const std::string program = argc > 0 ? AsTyped(argv[0]) : test.name;
   if (const char* lacking = WhatTheTestLacks(test)) {
-    fmt::print(stderr, "{}: SimulateMachine needs {}\n", program, lacking);
+    fmt::print(stderr, "{}: {} needs {}\n", program, runner.function, lacking);
     return kUsage;
   }
-  std::vector<std::string> words{"fuzz", "--seeds", "200", "--failures", "1", "--brief"};
+  std::vector<std::string> words{"fuzz", "--seeds", runner.seeds, "--failures", "1", "--brief"};
   if (argc > 1) words.assign(argv + 1, argv + argc);
   if (words[0].starts_with("--") && words[0] != "--help") words.insert(words.begin(), "fuzz");
-  return RunCommandLine(Workloads(program, {MachineKind(test)}), words);
+  return RunCommandLine(Workloads(program, {runner.kind_of(test)}), words);
 }
 
 }  // namespace paxos::sim

@@ -90,6 +90,18 @@ MachineTest<> WithoutClass(MachineTest<Machine> test) {
 
 int RunMachineCommandLine(const MachineTest<>& test, int argc, char** argv);
 
+struct WorkloadKind;
+
+namespace detail {
+// One way to run a MachineTest.
+struct TestRunner {
+  const char* function = "";  // that the program has called
+  const char* seeds = "";     // that run without arguments
+  WorkloadKind (*kind_of)(const MachineTest<>&) = nullptr;
+};
+int RunTestCommandLine(const TestRunner& runner, const MachineTest<>& test, int argc, char** argv);
+}  // namespace detail
+
 // A whole `main`, with the commands run, fuzz, replay, shrink, explain, marks and check. Without
 // arguments it runs 200 seeds, and stops at the first failure. Returns the exit code: 0 nothing was
 // found, 1 something was; the others are in tools/command_line.h.

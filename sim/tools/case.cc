@@ -147,6 +147,12 @@ std::string FaultsText(const std::vector<Fault>& faults) {
 }  // namespace
 
 std::vector<std::string> StoryOf(const Workloads& workloads, const Recipe& recipe) {
+  if (workloads.HaveOwnWorld()) {
+    std::vector<std::string> lines;
+    RunRecipe(workloads, recipe,
+              {.lines = [&](const std::string& line) { lines.push_back(line); }});
+    return lines;
+  }
   Storyteller teller(*workloads.Find(workloads.NameOf(recipe)));
   RunRecipe(workloads, recipe, {{&teller}});
   return teller.Take();

@@ -44,7 +44,7 @@ class CommandLine {
     AddFuzz();
     AddReplay();
     AddShrink();
-    AddExplain();
+    if (!workloads.HaveOwnWorld()) AddExplain();
     AddMarks();
     if (std::any_of(workloads.kinds().begin(), workloads.kinds().end(),
                     [](const WorkloadKind& kind) { return kind.model != nullptr; }))
@@ -76,12 +76,14 @@ class CommandLine {
                     seeds_draw ? "what runs; both: each seed draws one" : "what runs")
         ->check(CLI::IsMember(names))
         ->capture_default_str();
-    command.add_option("--nodes", recipe_.nodes, "cluster size; 0: as the seed says")
-        ->check(CLI::Range(0, 7));
+    if (!workloads_.HaveOwnWorld()) {
+      command.add_option("--nodes", recipe_.nodes, "cluster size; 0: as the seed says")
+          ->check(CLI::Range(0, 7));
+    }
     command
         .add_option_function<int>(
             "--noise", [this](int length) { recipe_.noise = seconds{length}; },
-            "seconds until the faults end, in place of the 100 to 190 that the seed says")
+            "seconds until the faults end, in place of those that the seed says")
         ->check(CLI::Range(1, 86'400));
     command.add_option("--without", without_, "fault classes to leave out")
         ->check(CLI::Validator(CheckFaultName, "FAULT"));
@@ -100,7 +102,8 @@ class CommandLine {
     CLI::App& run = *app_.add_subcommand("run", "one seed");
     run.add_option("--seed", recipe_.seed, "the seed")->required();
     run.add_flag("--verbose,-v", outputs_.is_verbose, "print every event");
-    run.add_option("--record", outputs_.recording, "write every event to this file");
+    if (!workloads_.HaveOwnWorld())
+      run.add_option("--record", outputs_.recording, "write every event to this file");
     run.add_option("--history", outputs_.history,
                    "write what the clients lived through to this file; runs " +
                        workloads_.kinds().front().name + " unless --workload is given");

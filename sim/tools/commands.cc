@@ -84,7 +84,10 @@ int Commands::Run(const Recipe& recipe, const RunOutputs& outputs) const {
   audience.history = &history;
   CallHistory calls{workloads_.NameOf(recipe)};
   if (!outputs.history.empty()) audience.calls = &calls;
-  if (outputs.is_verbose) audience.spectators.push_back(transcript.get());
+  if (outputs.is_verbose) {
+    audience.spectators.push_back(transcript.get());
+    audience.lines = PrintLine;
+  }
   if (!outputs.recording.empty()) audience.spectators.push_back(&recorder);
   const SeedResult result = RunRecipe(workloads_, recipe, audience);
   const Recording recording{recipe, result.hash, result.tag, recorder.Take()};
@@ -184,7 +187,7 @@ int Commands::Shrink(const Recipe& recipe, std::chrono::seconds time_limit,
   const std::optional<Retelling> told = RetellRun(workloads_, *shrunk);
   if (told) {
     fmt::print("as a scenario: {} steps to [{}]\n", told->steps, told->violation.tag);
-  } else if (!IsTagOfMachine(shrunk->result.tag)) {
+  } else if (!IsTagOfMachine(shrunk->result.tag) && !workloads_.HaveOwnWorld()) {
     PrintLine("no scenario found: consensus alone does not show it");
   }
   return name.empty() || SaveShrunk(name, recipe, *shrunk, told) ? kFound : kSystem;
@@ -195,7 +198,16 @@ bool Commands::SaveShrunk(const std::string& name, const Recipe& recipe, const S
                           const std::optional<Retelling>& told) const {
   std::vector<std::string> story = StoryOf(workloads_, shrunk.recipe);
   story.insert(story.begin(), FailureLine(shrunk.result));
-  std::ofstream(name + ".case") << CaseText(shrunk.recipe, story);
+  std::ofstream file(name + ".case");
+  file << CaseText(shrunk.recipe, story) << std::flush;
+  if (!file) {
+    Complain({ErrorCode::kIo, name + ".case could not be written"}, kSystem);
+    return false;
+  }
+  if (workloads_.HaveOwnWorld()) {
+    fmt::print("replay: {} replay {}.case\n", workloads_.program(), name);
+    return true;
+  }
   if (told) std::ofstream(name + ".txt") << ScenarioText(workloads_, recipe, *told);
   Recorder recorder;
   const SeedResult result = RunRecipe(workloads_, shrunk.recipe, {{&recorder}});

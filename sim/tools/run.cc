@@ -94,6 +94,7 @@ SeedResult RunRecipe(const Workloads& workloads, const Recipe& recipe,
   result.workload = workloads.NameOf(recipe);
   const WorkloadKind* kind = workloads.Find(result.workload);
   PAXOS_CHECK("WORKLOAD", kind != nullptr, result.workload);
+  if (kind->run) return kind->run(recipe, audience);
   const std::unique_ptr<Workload> workload = MakeWorkload(*kind, swarm, result);
   if (workload == nullptr) return result;
   PaxosMarks marks;
@@ -127,12 +128,17 @@ std::string FailureText(const Workloads& workloads, const Recipe& recipe,
   const std::string what = fmt::format("FAILED {}\n  {} nodes, faults: {}\n", FailureLine(result),
                                        result.nodes, result.faults);
   if (recipe.faults) return what;
+  const std::string flags = FlagsOf(workloads, recipe, result.seed);
+  const std::string look =
+      workloads.HaveOwnWorld()
+          ? fmt::format("logs:   {} run {} --verbose", workloads.program(), flags)
+          : fmt::format("draw:   {0} explain seed{1}.case -o seed{1}.html", workloads.program(),
+                        result.seed);
   return what + fmt::format(
                     "  replay: {0} replay {1} --hash {2}\n"
                     "  shrink: {0} shrink {1} --out seed{3}\n"
-                    "  draw:   {0} explain seed{3}.case -o seed{3}.html\n",
-                    workloads.program(), FlagsOf(workloads, recipe, result.seed),
-                    HexText(result.hash), result.seed);
+                    "  {4}\n",
+                    workloads.program(), flags, HexText(result.hash), result.seed, look);
 }
 
 std::string ReplayCommand(const Workloads& workloads, const Recipe& recipe, std::uint64_t seed) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -50,6 +51,8 @@ struct RunAudience {
   std::optional<History>* history = nullptr;
   std::vector<Fault>* faults = nullptr;  // receives those that happened
   CallHistory* calls = nullptr;          // for Workload::OnHistory
+  // Is told each line of a run in a world of its own (WorkloadKind::run).
+  std::function<void(const std::string&)> lines{};
 };
 
 // What the recipe makes of its seed.

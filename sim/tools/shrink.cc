@@ -41,7 +41,10 @@ class Shrinker {
   [[nodiscard]] const std::vector<Fault>& Faults() const { return *shrunk_.recipe.faults; }
   [[nodiscard]] bool IsLate() const { return WallClock::now() >= deadline_; }
   [[nodiscard]] bool Has(FaultClass fault) const {
-    return SwarmOf(shrunk_.recipe).classes.Has(fault);
+    // A workload with its own world names only the classes that it knows.
+    const std::string& named = shrunk_.result.faults;
+    return SwarmOf(shrunk_.recipe).classes.Has(fault) &&
+           (named.empty() || named.find(ShortText(fault)) != std::string::npos);
   }
   [[nodiscard]] std::size_t Classes() const {
     std::size_t count = 0;
@@ -147,7 +150,9 @@ std::optional<Shrunk> Shrink(const Runner& run, const Recipe& recipe,
 std::optional<Retelling> RetellRun(const Workloads& workloads, const Shrunk& shrunk) {
   const Recipe& recipe = shrunk.recipe;
   const Swarm swarm = SwarmOf(recipe);
-  if (swarm.nodes > kExhaustNodesMax || IsTagOfMachine(shrunk.result.tag)) return std::nullopt;
+  if (swarm.nodes > kExhaustNodesMax || IsTagOfMachine(shrunk.result.tag) ||
+      workloads.HaveOwnWorld())
+    return std::nullopt;
   Chronicle chronicle;
   RunRecipe(workloads, recipe, {{&chronicle}});
   const std::chrono::seconds limit{IsSeenByReplicas(shrunk.result.tag) ? 20 : 2};

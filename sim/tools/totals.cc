@@ -135,7 +135,7 @@ std::string FuzzTotals::Table(double core_seconds) const {
   if (Sum(handovers_) > 0) text += Row("handovers", handovers_);
   text += Row("crashes", crashes_);
   text += Row("commands", commands_);
-  text += Row("void entries", void_entries_);
+  if (!workloads_.HaveOwnWorld()) text += Row("void entries", void_entries_);
   for (std::size_t kind = 0; kind < of_kinds_.size(); ++kind) {
     const std::vector<Figure>& figures = workloads_.kinds()[kind].figures;
     if (figures.empty() || of_kinds_[kind][0].empty()) continue;

@@ -23,9 +23,11 @@ void CheckNamesDiffer(const std::vector<Named>& all) {
 }  // namespace
 
 Workloads::Workloads(std::string program, std::vector<WorkloadKind> kinds)
-    : program_(std::move(program)), kinds_(std::move(kinds)), marks_(PaxosMarkTable()) {
+    : program_(std::move(program)), kinds_(std::move(kinds)) {
   CheckNamesDiffer(kinds_);
+  if (kinds_.empty() || !HaveOwnWorld()) marks_ = PaxosMarkTable();
   for (const WorkloadKind& kind : kinds_) {
+    PAXOS_CHECK("WORKLOAD", (kind.run != nullptr) == HaveOwnWorld(), kind.name);
     CheckNamesDiffer(kind.figures);
     for (const Figure& figure : kind.figures)
       PAXOS_CHECK("NAMES", !IsFieldOfResults(figure.name), figure.name);
@@ -64,7 +66,8 @@ Recipe Workloads::RecipeFor(Recipe recipe, std::uint64_t seed) const {
 }
 
 std::size_t Workloads::MarksBefore(const WorkloadKind& kind) const {
-  const auto own = marks_.begin() + static_cast<std::ptrdiff_t>(PaxosMarkTable().size());
+  const std::size_t of_consensus = HaveOwnWorld() ? 0 : PaxosMarkTable().size();
+  const auto own = marks_.begin() + static_cast<std::ptrdiff_t>(of_consensus);
   const auto first = std::search(own, marks_.end(), kind.marks.begin(), kind.marks.end(),
                                  [](const Mark& a, const Mark& b) { return a.name == b.name; });
   return static_cast<std::size_t>(first - marks_.begin());

@@ -18,6 +18,9 @@
 
 namespace paxos::sim {
 
+struct RunAudience;
+struct SeedResult;
+
 // Something that a workload counts.
 struct Figure {
   std::string name{};   // in files of results (results.h), beside their own fields: "idle_ms"
@@ -43,6 +46,9 @@ struct WorkloadKind {
   std::function<std::unique_ptr<Transcript>(Transcript::Sink)> transcript = MakeTranscript;
   // What `check` judges histories by (history/call_order.h), if Workload::OnHistory writes them.
   std::function<std::unique_ptr<ServiceMachine>()> model{};
+  // In place of `make`, for a workload that brings its own world (sim/real/). Such a run has lines
+  // of text for its events, so it cannot be recorded or drawn.
+  std::function<SeedResult(const Recipe&, const RunAudience&)> run{};
 };
 
 // As a recipe's workload: the one that its seed draws, the same wherever it is run: many seeds,
@@ -58,6 +64,8 @@ class Workloads {
 
   [[nodiscard]] const std::string& program() const { return program_; }
   [[nodiscard]] const std::vector<WorkloadKind>& kinds() const { return kinds_; }
+  // Whether the kinds have WorkloadKind::run. Either all have it, or none.
+  [[nodiscard]] bool HaveOwnWorld() const { return kinds_.front().run != nullptr; }
   // What runs if nobody names a workload: the first kind, or, if seeds draw, "both".
   [[nodiscard]] std::string preset() const;
 
