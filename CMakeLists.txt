@@ -51,11 +51,12 @@ include(cmake/pieces.cmake)
 include(cmake/precompiled.cmake)
 include(cmake/moved_headers.cmake)
 
-# quorate_library(<name> [WITHOUT <room>...] LINK <target>...): the library of the current folder. It is made of
-# every .cc and .h there and in its rooms (subfolders), except those named behind WITHOUT.
+# quorate_library(<name> [WITHOUT <room>...] [API <header>...] LINK <target>...): the library of the current folder.
+# It is made of every .cc and .h there and in its rooms (subfolders), except those named behind WITHOUT. With API,
+# only those headers are installed.
 # A header includes as "<folder>/<room>/<name>.h" in the tree and after installation.
 function(quorate_library folder)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "WITHOUT;LINK")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "WITHOUT;API;LINK")
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
   file(GLOB_RECURSE headers CONFIGURE_DEPENDS *.h)
   foreach(room IN LISTS arg_WITHOUT)
@@ -63,6 +64,9 @@ function(quorate_library folder)
     list(REMOVE_ITEM sources ${left_out} "")
     list(REMOVE_ITEM headers ${left_out} "")
   endforeach()
+  if(arg_API)
+    list(TRANSFORM arg_API PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ OUTPUT_VARIABLE headers)
+  endif()
   add_library(quorate_${folder} STATIC ${sources})
   add_library(quorate::${folder} ALIAS quorate_${folder})
   set_target_properties(quorate_${folder} PROPERTIES
@@ -104,14 +108,16 @@ function(quorate_library folder)
 endfunction()
 
 # quorate_program(<name> [LAYER <layer>] LINK <target>...): <name>.cc of the current folder, or all that is in <name>/.
-# The layer is that of quorate_precompile.
+# The layer is that of quorate_precompile. SOURCES names other files in their place.
 function(quorate_program name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "LAYER" "LINK")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "LAYER" "SOURCES;LINK")
   if(NOT arg_LAYER)
     set(arg_LAYER lockservice)
   endif()
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${name}/*.cc)
-  if(NOT sources)
+  if(arg_SOURCES)
+    set(sources ${arg_SOURCES})
+  elseif(NOT sources)
     set(sources ${name}.cc)
   endif()
   add_executable(${name} ${sources})
@@ -139,6 +145,7 @@ if(builds_quoratectl OR QUORATE_TESTS)
 endif()
 foreach(component IN LISTS components)
   string(REGEX REPLACE "^service$" "net/service" folder ${component})
+  string(REGEX REPLACE "^realsim$" "sim/real" folder ${folder})
   add_subdirectory(${folder})
 endforeach()
 if(QUORATE_PROGRAMS AND "sim" IN_LIST components)

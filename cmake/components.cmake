@@ -6,9 +6,10 @@
 #   service      all of these as one server and client  storage, net, Boost.Serialization
 #   lockservice  the lock service and its client        service, Boost.JSON
 #   sim          the simulator                          paxos, Boost.Serialization, Boost.JSON, CLI11
+#   realsim      real servers in the simulator          sim, service
 #
 # Sets `components`, in the order in which they are built.
-set(components paxos storage net service lockservice sim)
+set(components paxos storage net service lockservice sim realsim)
 set(QUORATE_COMPONENTS ${components} CACHE STRING "Libraries to build: ${components}")
 string(REPLACE "," ";" wanted "${QUORATE_COMPONENTS}")
 set(unknown ${wanted})
@@ -18,11 +19,20 @@ if(unknown OR NOT wanted)
   message(FATAL_ERROR "QUORATE_COMPONENTS is \"${QUORATE_COMPONENTS}\"; it may name ${known}")
 endif()
 list(APPEND wanted paxos)
+if("realsim" IN_LIST wanted)
+  list(APPEND wanted sim service)
+endif()
 if("lockservice" IN_LIST wanted OR "service" IN_LIST wanted)
   list(APPEND wanted storage net)
 endif()
 if("storage" IN_LIST wanted AND "net" IN_LIST wanted)
   list(APPEND wanted service)  # lists of earlier releases name all there is
+endif()
+if("sim" IN_LIST wanted AND "service" IN_LIST wanted)
+  list(APPEND wanted realsim)
+endif()
+if(CMAKE_SIZEOF_VOID_P LESS 8)
+  list(REMOVE_ITEM components realsim)  # its heaps need the addresses
 endif()
 set(left_out ${components})
 list(REMOVE_ITEM left_out ${wanted})
@@ -31,7 +41,7 @@ list(REMOVE_ITEM components ${left_out} "")
 # Programs and tests are for those who build this project itself. Where the libraries that they need are
 # left out, they are OFF; they come back with these libraries, since the cache keeps what was chosen.
 include(CMakeDependentOption)
-cmake_dependent_option(QUORATE_PROGRAMS "Build lockd, lockctl, quoratectl, paxsim and the benchmarks"
+cmake_dependent_option(QUORATE_PROGRAMS "Build lockd, lockctl, quoratectl, the simulators and the benchmarks"
   ${PROJECT_IS_TOP_LEVEL} "lockservice IN_LIST components" OFF)
 cmake_dependent_option(QUORATE_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL} "NOT left_out" OFF)
 

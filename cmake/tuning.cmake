@@ -22,7 +22,7 @@ endif()
 
 # The simulator is left out, so that it is compiled only once.
 foreach(target IN ITEMS
-    quorate_paxos quorate_storage quorate_net quorate_lockservice quorate_doors lockd lockbench)
+    quorate_paxos quorate_storage quorate_net quorate_lockservice quorate_doors quorate_lockd lockd lockbench)
   target_compile_options(${target} PRIVATE ${options})
 endforeach()
 target_link_options(quorate_paxos INTERFACE ${options})

@@ -8,15 +8,26 @@ elseif(TARGET quorate::service)  # for paxsim, which is then built by name only
 endif()
 
 if(QUORATE_PROGRAMS)
+  set(links quorate::lockservice quorate::service quorate_cli quorate_version CLI11::CLI11 spdlog::spdlog)
+
+  # All of lockd but its `main` and its allocator, since the simulator realsim runs it too.
+  set(own_sources ${CMAKE_CURRENT_SOURCE_DIR}/lockd/main.cc ${CMAKE_CURRENT_SOURCE_DIR}/lockd/forked_heap.cc)
+  file(GLOB_RECURSE lockd_sources CONFIGURE_DEPENDS lockd/*.cc)
+  list(REMOVE_ITEM lockd_sources ${own_sources})
+  add_library(quorate_lockd OBJECT ${lockd_sources})
+  target_compile_options(quorate_lockd PRIVATE ${QUORATE_TEST_OPTIONS})
+  target_compile_definitions(quorate_lockd PRIVATE QUORATE_VERSION="${PROJECT_VERSION}")
+  target_link_libraries(quorate_lockd PUBLIC ${links} quorate_doors)
+  quorate_in_pieces(quorate_lockd)
+  quorate_precompile(quorate_lockd lockservice)
+
+  quorate_program(lockd SOURCES ${own_sources} LINK quorate_lockd)
+  quorate_program(lockctl LINK ${links})
+  target_compile_definitions(lockctl PRIVATE QUORATE_VERSION="${PROJECT_VERSION}")
   foreach(program IN ITEMS lockd lockctl)
-    quorate_program(${program}
-      LINK quorate::lockservice quorate::service quorate_cli quorate_version CLI11::CLI11 spdlog::spdlog)
-    target_compile_definitions(${program} PRIVATE QUORATE_VERSION="${PROJECT_VERSION}")
     quorate_install_program(${program} lockd)
     add_dependencies(quorate_programs ${program})
   endforeach()
-
-  target_link_libraries(lockd PRIVATE quorate_doors)
 
   # It makes lockd nearly a tenth faster than glibc's allocator does. Sanitizers bring their own.
   find_library(QUORATE_MIMALLOC mimalloc)

@@ -1,5 +1,6 @@
-# The library knows only paxos. locks/ joins it to the lock service, and paxsim/ is the program.
-quorate_library(sim WITHOUT locks paxsim examples
+# The library knows only paxos. locks/ joins it to the lock service, and paxsim/ is the program. real/ is a library
+# of its own.
+quorate_library(sim WITHOUT locks paxsim real examples
   LINK quorate::paxos Boost::serialization Boost::json)
 # tools/command_line.cc needs these headers; whoever uses the library does not.
 target_include_directories(quorate_sim SYSTEM PRIVATE

@@ -26,6 +26,9 @@ file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/test_paths.h @ONLY CONTENT
 # What `./dev test --all` needs.
 add_custom_target(quorate_tests)
 
+# What `./dev test --ci` needs. It runs the tests whose label ends in -ci, those of the promises, and some doors.
+add_custom_target(quorate_ci_tests)
+
 # What `./dev test` needs. It runs the tests whose label ends in -quick: two with real servers, and those of these
 # programs that slow_tests.txt does not name. `ctest -L unit` takes a pattern, and so runs them too.
 set(quick_binaries paxos_test storage_test net_test lockservice_test doors_test)
@@ -34,7 +37,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS slow_tests.txt)
 file(STRINGS slow_tests.txt slow_tests REGEX "^[^#]")
 list(JOIN slow_tests ":" slow_tests)
 
-# CI does not build this one with AddressSanitizer, so there its tests run with the slow ones.
+# The part asan-units does not build this one, so under AddressSanitizer its tests run with the slow ones.
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=address")
   list(REMOVE_ITEM quick_binaries lockservice_test)
 endif()
@@ -55,6 +58,9 @@ function(quorate_test binary)
   target_link_libraries(${binary} PRIVATE ${arg_LINK} GTest::gtest_main)
   quorate_in_pieces(${binary})
   add_dependencies(quorate_tests ${binary})
+  if(arg_LABEL MATCHES "-ci$")
+    add_dependencies(quorate_ci_tests ${binary})
+  endif()
   if(binary IN_LIST threaded_binaries)
     string(PREPEND arg_LABEL threads-)
   endif()
@@ -144,14 +150,24 @@ set_tests_properties(BenchTest.MakesTablesOfResults BenchTest.MakesTheHeadlineOf
 
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 list(REMOVE_ITEM sources ${process_tests} "")
-quorate_test(root_test LABEL unit SOURCES ${sources}
+quorate_test(root_test LABEL unit-ci SOURCES ${sources}
   LINK quorate::lockservice quorate::net quorate::storage quorate::sim quorate::paxos)
 # Without it, looking through the tree with std::regex takes ten times as long.
 target_compile_options(root_test PRIVATE -O1)
 
+# The simulated operating system replaces much of the C library, so its tests are a program of their own.
+if(TARGET realsim)
+  file(GLOB sources CONFIGURE_DEPENDS realsim/*.cc)
+  quorate_test(realsim_test LABEL unit-ci SOURCES ${sources} LINK quorate::realsim)
+  quorate_link_first(realsim_test quorate_paxos quorate_storage quorate_net quorate_service)
+  add_dependencies(realsim_test realsim)
+endif()
+
 if(QUORATE_PROGRAMS)
+  add_dependencies(quorate_ci_tests quorate_programs quoratectl paxsim)
+
   # They mostly wait, so ./dev runs more of them at once than there are cores.
-  quorate_test(process_test LABEL process
+  quorate_test(process_test LABEL process-ci
     SOURCES ${process_tests} LINK quorate_rig quorate::lockservice quorate::service)
   set(keeper ../lockservice/lockctl/keeper/family.cc ../lockservice/lockctl/keeper/descendants.cc)
   target_sources(process_test PRIVATE ${keeper})
@@ -354,13 +370,13 @@ set_tests_properties(CaseTest.N2_ANodeAsksAnewForSlotsThatDidNotExist PROPERTIES
 # A change that breaks a planted bug's patch mends it, so this is a test like any other.
 add_test(NAME MutantsTest.EveryPatchStillApplies
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run --check)
-set_tests_properties(MutantsTest.EveryPatchStillApplies PROPERTIES LABELS unit)
+set_tests_properties(MutantsTest.EveryPatchStillApplies PROPERTIES LABELS unit-ci)
 
 add_test(NAME LinksTest.FindsNoDeadLink COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/links_test)
-set_tests_properties(LinksTest.FindsNoDeadLink PROPERTIES LABELS unit)
+set_tests_properties(LinksTest.FindsNoDeadLink PROPERTIES LABELS unit-ci)
 
 add_test(NAME PackageListTest.AgreesWithCMakeAndTheManual COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package_list_test)
-set_tests_properties(PackageListTest.AgreesWithCMakeAndTheManual PROPERTIES LABELS unit)
+set_tests_properties(PackageListTest.AgreesWithCMakeAndTheManual PROPERTIES LABELS unit-ci)
 
 # What builds and runs the tests.
 add_test(NAME ProgressTest.SaysWhatIsLeft COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/runner/progress_test)
@@ -369,7 +385,7 @@ add_test(NAME ToolsTest.EachPatternMatches COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/p
 add_test(NAME ToolsTest.AStalePrecompiledHeaderIsRenewed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/precompiled_test)
 set_tests_properties(ProgressTest.SaysWhatIsLeft ToolsTest.ARunGoesOnAndResumes ToolsTest.EachPatternMatches
   ToolsTest.AStalePrecompiledHeaderIsRenewed PROPERTIES
-  LABELS unit SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+  LABELS unit-ci SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 
 # The long checks install the linters.
 add_test(NAME LintTest.FindsWhatIsWrongOnNewLines COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint_test)
@@ -474,6 +490,16 @@ set_tests_properties(EmbedTest.TheJobQueueSurvivesItsWorkerAndItsLeader PROPERTI
 add_test(NAME JobsSimTest.SomeSeedsPass COMMAND jobs_sim fuzz --seeds 20 --jobs 1 --noise 30)
 set_tests_properties(JobsSimTest.SomeSeedsPass PROPERTIES
   LABELS unit PASS_REGULAR_EXPRESSION "20 seeds, 0 violations")
+
+if(TARGET realsim)
+  add_executable(jobs_servers_sim ${examples}/jobs/simulate_servers.cc)
+  target_link_libraries(jobs_servers_sim PRIVATE quorate::realsim SQLite::SQLite3)
+  quorate_link_first(jobs_servers_sim quorate_paxos quorate_storage quorate_net quorate_service)
+  add_dependencies(quorate_tests jobs_servers_sim)
+  add_test(NAME JobsSimTest.SomeSeedsPassOnRealServers COMMAND jobs_servers_sim fuzz --seeds 5)
+  set_tests_properties(JobsSimTest.SomeSeedsPassOnRealServers PROPERTIES
+    LABELS unit PASS_REGULAR_EXPRESSION "5 seeds, 0 violations")
+endif()
 
 # As users get it: installed, as Debian packages, and from the repository.
 set(prefix ${CMAKE_CURRENT_BINARY_DIR}/prefix)

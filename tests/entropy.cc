@@ -46,7 +46,7 @@ const layering::Files& SimulatedFiles() {
           .And({"paxos/.*", "sim/.*"})
           .Except({"paxos/large_string\\.cc", "paxos/threads\\.h", "paxos/typed/call_archive\\..*",
                    "paxos/typed/state_archive\\..*", "paxos/typed/standard_types\\.h",
-                   "sim/paxsim/.*", "sim/tools/.*", "sim/machine/folders\\..*"});
+                   "sim/paxsim/.*", "sim/real/.*", "sim/tools/.*", "sim/machine/folders\\..*"});
   return files;
 }
 

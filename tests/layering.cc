@@ -43,7 +43,7 @@ const std::vector<Part>& Parts() {
       {"net/tls", Files({"net/tls/.*"}),
        std::regex("\"(paxos|net)/.*|<openssl/.*|" + kPosix + "|" + kStd)},
       {"the examples of a service", Files({"net/service/examples/.*"}),
-       std::regex("\"(paxos|net/service|sim/machine)/.*|\"(store|jobs|storage/"
+       std::regex("\"(paxos|net/service|sim/machine|sim/real)/.*|\"(store|jobs|storage/"
                   "sqlite_state)\\.h\"|<boost/asio/.*|" +
                   kStd)},
       {"net/service", Files({"net/service/.*"}),
@@ -65,6 +65,13 @@ const std::vector<Part>& Parts() {
       {"lockservice", Files({"lockservice/.*"}),
        std::regex("\"(paxos|storage|net|cli|lockservice)/.*|<(boost|fmt|spdlog|CLI|openssl)/.*|" +
                   kPosix + "|" + kStd)},
+      {"the program realsim", Files({"sim/real/realsim/.*"}),
+       std::regex("\"(paxos|storage|sim|lockservice)/.*|" + kPosix + "|" + kStd)},
+      {"the simulated operating system", Files({"sim/real/os/.*"}),
+       std::regex("\"(paxos|sim/(real/os|world|machine))/.*|<(fmt|linux|openssl)/.*|" + kPosix +
+                  "|" + kStd)},
+      {"the library realsim", Files({"sim/real/.*"}),
+       std::regex("\"(paxos|net/service|sim)/.*|<fmt/.*|" + kPosix + "|" + kStd)},
       {"the doors in paxsim", Files({"sim/locks/doors/.*"}),
        std::regex("\"(paxos|sim|lockservice)/.*|<(boost/json|fmt|nghttp2)/.*|" + kStd)},
       {"the program paxsim", Files({"sim/locks/.*", "sim/paxsim/.*"}),
@@ -74,7 +81,7 @@ const std::vector<Part>& Parts() {
       {"the commands of the simulator", Files({"sim/tools/.*", "sim/history/.*"}),
        std::regex("\"(paxos|sim)/.*|<(boost/json|fmt|CLI)/.*|" + kPosix + "|" + kStd)},
       {"the library sim", Files({"sim/.*"}),
-       std::regex("\"(paxos|sim)/.*|<(boost/(serialization|archive|mpl)|fmt)/.*|" + kStd)},
+       std::regex("\"(paxos|sim(?!/real))/.*|<(boost/(serialization|archive|mpl)|fmt)/.*|" + kStd)},
   };
   return parts;
 }
@@ -101,7 +108,7 @@ const std::vector<Ban>& Bans() {
   static const std::vector<Ban> bans = {
       {Files({"paxos/.*", "sim/.*"})
            .Except({"paxos/threads\\.h", "paxos/typed/standard_types\\.h", "sim/locks/.*",
-                    "sim/paxsim/.*"}),
+                    "sim/paxsim/.*", "sim/real/.*"}),
        {"system_clock", "rand(", "srand(", "random_device", "sleep_for", "sleep_until",
         "unordered_", "mutex", "shared_mutex", "thread", "jthread"}},
       // Threads begin in StartThread, which names them.

@@ -116,6 +116,10 @@ jobs:
 
   simulator:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        which: ["", --real]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -124,7 +128,7 @@ jobs:
           persist-credentials: false
       - name: Simulate for an hour, with seeds that no other run has
         run: >
-          ./dev fuzz --first "$((GITHUB_RUN_NUMBER * 1000000))" --seeds 1000000 --time-limit 3600
+          ./dev fuzz ${{ matrix.which }} --first "$((GITHUB_RUN_NUMBER * 1000000))" --seeds 1000000 --time-limit 3600
           --jobs "$(nproc)"
 
   # It fails if this build takes clearly more CPU for an operation than the last release does.

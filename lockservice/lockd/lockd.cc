@@ -309,9 +309,10 @@ int Main(int argc, char** argv) {
 }
 
 }  // namespace
-}  // namespace lockservice
 
-int main(int argc, char** argv) {
-  lockservice::BeginProgram("lockd");
-  return lockservice::ExitCodeOfMain([&] { return lockservice::Main(argc, argv); });
+int RunLockd(int argc, char** argv) {
+  BeginProgram("lockd");
+  return ExitCodeOfMain([&] { return Main(argc, argv); });
 }
+
+}  // namespace lockservice

@@ -11,6 +11,9 @@
 
 namespace lockservice {
 
+// The whole program, for its own `main` and for the simulator's.
+int RunLockd(int argc, char** argv);
+
 struct DevFlags {
   std::string directory = "lockd-dev";
   std::uint32_t servers = 0;  // 0: as many as the folder has, or three

@@ -13,6 +13,7 @@ add_test(NAME first COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/first_test $<TARGET_FILE
 add_test(NAME shards COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/shards_test $<TARGET_FILE:shards>)
 add_test(NAME jobs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/jobs_test $<TARGET_FILE:jobs>)
 add_test(NAME jobs_sim COMMAND jobs_sim fuzz --seeds 3 --noise 30)
+add_test(NAME jobs_servers_sim COMMAND jobs_servers_sim fuzz --seeds 3)
 add_test(NAME store_sim COMMAND store_sim fuzz --seeds 10)
 add_test(NAME embed COMMAND embed)
 add_test(NAME sessions COMMAND sessions)

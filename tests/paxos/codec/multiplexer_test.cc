@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -73,6 +74,22 @@ TEST_F(MultiplexerTest, AShortMessageOvertakesBulk) {
   const ChannelId id = OpenWith("beat");
   PassFrame(dialer_, listener_);
   EXPECT_EQ(news_.at(0).channel, id);
+}
+
+TEST_F(MultiplexerTest, BulkChannelsGetEqualSharesBesideAReaderThatHangs) {
+  OpenWith(std::string(100'000, 'x'));
+  std::map<ChannelId, std::size_t> received;
+  for (int i = 0; i < 3; ++i) received[OpenWith(std::string(100'000, 'x'))] = 0;
+  for (int frames = 0; frames < 300; ++frames) {
+    PassFrame(dialer_, listener_);
+    for (auto& [id, bytes] : received) bytes += listener_.Read(id).bytes.size();
+    PassFrame(listener_, dialer_);
+  }
+  EXPECT_GT(received.begin()->second, kLimits.window_bytes);
+  for (const auto& [id, bytes] : received)
+    EXPECT_LE(bytes, received.rbegin()->second + kLimits.turn_bytes);
+  for (const auto& [id, bytes] : received)
+    EXPECT_GE(bytes + kLimits.turn_bytes, received.rbegin()->second);
 }
 
 TEST_F(MultiplexerTest, ACloseDoesNotWaitForCredit) {

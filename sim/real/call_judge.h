@@ -1,0 +1,93 @@
+// The judge of one group's calls, for any state machine. It sees what clients ask and are told, and
+// what each copy of the state machine is given (observed_machine.h).
+//
+//   LOST      Two copies get different commands at one index of the log, or a client is told of a
+//             call that no copy has applied.
+//   DOUBLED   A call is applied at two indexes, or although its client was told that it had no
+//             effect.
+//   DIFFERS   Two copies reply differently to one command, or a client is told another reply.
+//   STALE     No state between a question and its answer gives that answer, or only a state that is
+//             older than one that an earlier question has seen.
+//   CHECK     MachineTest::check finds a rule broken.
+//
+// A call is applied after it was sent and before it is acknowledged, and the log only grows. So the
+// order of the log is an order in time, and these rules make the history linearizable.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/machine/machine.h"
+#include "sim/real/world.h"
+
+namespace paxos::sim::real {
+
+// A call of one function of a state machine, as part of a command.
+struct Input {
+  std::uint64_t hash = 0;  // of the function and its arguments
+  // Gives a hash of what the function returns.
+  std::function<std::uint64_t(SessionStateMachine&)> give{};
+};
+
+// It is in the shared heap. Its functions enter Mode::kKernel themselves.
+class CallJudge {
+ public:
+  using Id = std::uint64_t;
+
+  CallJudge(World& world, std::size_t group, const MachineTest<>& test)
+      : world_(world), group_(group), test_(test) {}
+
+  // ---- of clients. The last two return whether the group has served the request.
+  Id OnSent(Payload what, std::string_view bytes);
+  bool OnReply(Id call, const Result<std::string>& reply);
+  bool OnAnswer(Id question, const Result<std::string>& answer);
+
+  // ---- of copies of the state machine
+  // Before the copy gets the `number`-th input of that command.
+  void OnInput(const ApplyContext& command, std::size_t number, const Input& input);
+  void OnOutput(CommandIndex index, std::size_t number, std::uint64_t hash);
+  void OnApplied(Id call, CommandIndex index, const std::optional<std::string>& reply);
+
+  // At the end: gives the whole log to a new machine from `make`, and asks it each question.
+  void Replay(const std::function<std::unique_ptr<ServiceMachine>()>& make) const;
+
+ private:
+  struct Request {
+    Payload what{};
+    std::string bytes{};
+    Time sent{};
+    std::optional<Time> answered{};
+    std::optional<std::string> told{};  // of a call: what the machine has replied
+    // Of a call: where it was applied. Of a question: the first and the last state that it may see.
+    CommandIndex first{};
+    CommandIndex last{};
+    bool is_refused = false;
+  };
+  struct Step {
+    Input input{};
+    std::optional<std::uint64_t> output{};
+  };
+  struct LoggedCommand {
+    Levels levels{};
+    std::vector<Step> steps{};
+  };
+
+  void Fail(std::string_view tag, const std::string& what) const;
+  [[nodiscard]] std::string TextOf(const Request& request) const;
+  void AskDue(std::vector<const Request*>& open, const ServiceMachine& machine, CommandIndex index,
+              const Levels& levels) const;
+
+  World& world_;
+  const std::size_t group_;
+  const MachineTest<>& test_;
+  std::deque<Request> requests_;
+  std::map<CommandIndex, LoggedCommand> log_;
+  CommandIndex acknowledged_{};  // the highest index of a call whose client was told
+};
+
+}  // namespace paxos::sim::real

@@ -1,0 +1,61 @@
+// The programs of a run: what its servers, its clients and its operator execute. The director knows
+// them only through this interface.
+//
+// A deployment is in the shared heap. Its constant functions run in simulated processes, any of
+// which may be killed at any time, and change shared objects only under an os::InKernel.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "paxos/result.h"
+#include "sim/judges/history.h"
+#include "sim/real/world.h"
+
+namespace paxos::sim::real {
+
+// A command of the operator. Each attempt is a process of its own.
+struct Command {
+  std::string text{};
+  std::function<Status()> run{};
+  // Otherwise it is repeated until it succeeds, which it must once the faults have ended.
+  bool may_fail = false;
+};
+
+class Deployment {
+ public:
+  virtual ~Deployment() = default;
+
+  // ---- in the director
+  [[nodiscard]] virtual std::size_t servers() const = 0;
+  [[nodiscard]] virtual std::size_t groups() const = 0;
+  // For the classes kMembers, kHandover and kSnapshots.
+  virtual std::vector<Command> CommandsOf(const Fault& fault) = 0;
+  // What the lock judges have read.
+  [[nodiscard]] virtual History history() const { return {}; }
+
+  // ---- in processes of their own
+  // Makes certificates and the like in `../etc`, before any server starts.
+  virtual Status Prepare() const = 0;
+  // The `main` of a server. It ends with 0 after SIGTERM.
+  [[nodiscard]] virtual int Serve(Server& server) const = 0;
+  // Makes the groups, if the servers do not.
+  virtual Status Found() const { return Status::Ok(); }
+  // Asks each group until World::is_closing.
+  virtual Status RunClient(std::size_t client) const = 0;
+  // Ok if every voter of every group is ready.
+  virtual Status CheckReady() const = 0;
+  // The runbook's steps for a damaged server that does not get ready.
+  virtual Status Repair(Server& server) const {
+    if (server.disk != Server::Disk::kNew) server.wants_new_disk = true;
+    return Status::Ok();
+  }
+  // Has the servers compare their states. A difference is told to World::Fail.
+  virtual Status Verify() const = 0;
+  // Judges what the clients were told, once all else has ended.
+  virtual void Judge() const = 0;
+};
+
+}  // namespace paxos::sim::real

@@ -1,0 +1,206 @@
+#include "sim/real/director.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <thread>
+
+#include "sim/real/damage.h"
+
+namespace paxos::sim::real {
+namespace {
+
+constexpr Duration kStep = milliseconds{25};
+// For whatever the operator waits for, without a fault.
+constexpr Duration kStuck = seconds{120};
+// How long the operator gives a damaged server to get ready by itself.
+constexpr Duration kPatience = seconds{10};
+// Far more than any load here takes.
+constexpr std::uint64_t kTurnsInAStepMax = 200'000;
+
+}  // namespace
+
+Director::Director(World& world, Deployment& deployment)
+    : world_(world),
+      deployment_(deployment),
+      supervisor_(world, deployment),
+      operator_(world),
+      injector_(world, supervisor_),
+      availability_(world) {}
+
+void Director::Run() {
+  operator_.Add({"prepare", [this] { return deployment_.Prepare(); }});
+  AwaitOperator();
+  has_prepared_ = true;
+  operator_.Add({"create", [this] { return deployment_.Found(); }});
+  operator_.Add({"status --all-ready", [this] {
+                   Status ready = deployment_.CheckReady();
+                   world_.is_founded = ready.ok();
+                   return ready;
+                 }});
+  RunFaults();
+  World::Say("the faults end");
+  injector_.EndAll();
+  Recover();
+  Close();
+}
+
+void Director::Step() {
+  os::Scheduler& scheduler = os::kernel().scheduler;
+  operator_.Tend();
+  if (has_prepared_) supervisor_.Tend();
+  const std::uint64_t turns = scheduler.turns();
+  if (!world_.violation) scheduler.Block(World::now() + kStep);
+  if (scheduler.turns() - turns > kTurnsInAStepMax)
+    world_.Fail("BUSY", "threads wake each other without a rest");
+  injector_.Tend();
+  availability_.Check();
+}
+
+void Director::Await(const std::function<bool()>& is_done,
+                     const std::function<std::string()>& what) {
+  for (const Time until = World::now() + kStuck; !world_.violation && !is_done(); Step()) {
+    if (World::now() >= until)
+      world_.Fail("STUCK",
+                  fmt::format("after {} s without a fault, {}", kStuck / seconds{1}, what()));
+  }
+}
+
+void Director::AwaitOperator() {
+  Await([this] { return operator_.IsIdle(); },
+        [this] { return "the operator is still at " + operator_.Describe(); });
+}
+
+// ---- faults -------------------------------------------------------------------------------------
+
+void Director::RunFaults() {
+  const Plan& plan = world_.plan;
+  auto next = plan.faults.begin();
+  while (!world_.violation && (injector_.now() < Time{plan.noise} || availability_.IsOverdue())) {
+    const Time before = World::now();
+    Step();
+    if (availability_.IsOverdue()) continue;
+    injector_.Advance(World::now() - before);
+    for (; !world_.violation && next != plan.faults.end() && next->at <= injector_.now(); ++next)
+      Begin(*next);
+  }
+}
+
+void Director::Begin(const Fault& fault) {
+  faults_begun_.push_back(fault);
+  switch (fault.what) {
+    case FaultClass::kMembers:
+    case FaultClass::kHandover:
+    case FaultClass::kSnapshots:
+      return Operate(fault);
+    case FaultClass::kDamage:
+    case FaultClass::kLostDisk:
+      return Damage(fault);
+    default:
+      return injector_.Begin(fault);
+  }
+}
+
+void Director::Operate(const Fault& fault) {
+  if (!operator_.IsIdle()) return;
+  for (Command& command : deployment_.CommandsOf(fault)) operator_.Add(std::move(command));
+  if (fault.Pick(9, 3) == 0) operator_.InterruptAt(World::now() + fault.lasts / 8);
+}
+
+// The faults before it decide who lags. From then on there are none until the servers have
+// recovered, since a vote may be lost for good if all who have it whole stay away.
+void Director::Damage(const Fault& fault) {
+  const auto is_in_doubt = [](const Server& each) { return each.may_be_in_doubt; };
+  if (!operator_.IsIdle() || std::ranges::any_of(world_.servers, is_in_doubt)) return;
+  const std::size_t first = VictimOf(fault, world_.servers.size());
+  Server& victim = world_.servers[first];
+  Server& second = world_.servers[(first + 1) % world_.servers.size()];
+  Random random(fault.choice);
+  const std::uint64_t kind = fault.what == FaultClass::kLostDisk ? 0 : random.Between(1, 5);
+  const bool hits_all = random.Chance(2, 3);
+  World::Say(hits_all ? "all servers lose power" : victim.name() + " loses power");
+  for (Server& each : world_.servers) {
+    if (!hits_all && &each != &victim) continue;
+    supervisor_.PowerOff(each, random.Chance(1, 2) ? os::Unsynced::kLost : os::Unsynced::kKept,
+                         random.Next());
+    each.starts_at = World::now() + DurationBetween(random, {}, seconds{1});
+  }
+  if (hits_all) world_.Hit(RealMark::kBlackout);
+  injector_.EndAll();
+  if (kind == 0) {
+    supervisor_.ReplaceDisk(victim);
+    victim.is_damaged = true;
+  } else if (kind <= 2) {
+    const Time settled = availability_.settled_until();
+    if (LoseOldBlock(victim, settled, random)) world_.Hit(RealMark::kOldBlockLost);
+    if (hits_all && random.Chance(1, 2)) LoseOldBlock(second, settled, random);
+  } else {
+    victim.is_damaged = kind <= 4 ? LoseLastBlock(victim, random) : LoseAnyBlock(victim, random);
+    if (victim.is_damaged)
+      world_.Hit(kind <= 4 ? RealMark::kLastBlockLost : RealMark::kAnyBlockLost);
+  }
+  Recover();
+}
+
+// A server may be ready before a peer has refused its disk, so the operator looks twice.
+void Director::Recover() {
+  AwaitOperator();
+  const auto runbook = [this, repairs_at = World::now() + kPatience] {
+    Status ready = deployment_.CheckReady();
+    if (ready.ok() || World::now() < repairs_at) return ready;
+    for (Server& server : world_.servers)
+      if (server.is_damaged) ExitCodeOf(deployment_.Repair(server));
+    return ready;
+  };
+  operator_.Add({"status --all-ready", runbook});
+  if (std::ranges::any_of(world_.servers, &Server::is_damaged)) {
+    operator_.Add({"status --all-ready, twice", [runbook] {
+                     const Status ready = runbook();
+                     std::this_thread::sleep_for(seconds{2});
+                     return ready.ok() ? runbook() : ready;
+                   }});
+  }
+  AwaitOperator();
+  for (Server& server : world_.servers) {
+    server.is_damaged = false;
+    server.failed_starts = 0;
+    server.disk = Server::Disk::kInUse;
+  }
+}
+
+// ---- the end ------------------------------------------------------------------------------------
+
+void Director::Close() {
+  const Time healed = World::now();
+  const auto has_served = [healed](const Group& each) { return each.called_at > healed; };
+  const auto is_served = [](const ClientUnit& each) {
+    return std::ranges::none_of(each.waits_since, &std::optional<Time>::has_value);
+  };
+  Await(
+      [&] {
+        return std::ranges::all_of(world_.groups, has_served) &&
+               std::ranges::all_of(world_.clients, is_served);
+      },
+      [] { return "some group has acknowledged no call"; });
+  world_.is_closing = true;
+  const auto has_ended = [](const Unit& each) { return each.process == nullptr; };
+  Await([&] { return std::ranges::all_of(world_.clients, has_ended); },
+        [] { return "a client has not ended"; });
+  operator_.Add({"verify", [this] { return deployment_.Verify(); }});
+  AwaitOperator();
+  if (world_.violation) return;
+  for (Server& server : world_.servers) {
+    ++server.holds;
+    Supervisor::Stop(server);
+  }
+  Await([&] { return std::ranges::all_of(world_.servers, has_ended); },
+        [] { return "a server has not stopped at SIGTERM"; });
+  operator_.Add({"judge", [this] {
+                   deployment_.Judge();
+                   return Status::Ok();
+                 }});
+  // A machine that sleeps in its calls makes this take any time.
+  while (!world_.violation && !operator_.IsIdle()) Step();
+}
+
+}  // namespace paxos::sim::real

@@ -1,0 +1,53 @@
+// One run of real servers, from the empty machines to the verdict:
+//
+//   1. The servers start, and the operator founds their groups.
+//   2. Clients call all the time, while the plan's faults begin and end.
+//   3. The faults end. The operator finishes, and every voter must get ready (tag STUCK).
+//   4. The clients end, the servers compare their states and stop, and the history is judged.
+#pragma once
+
+#include <functional>
+#include <string_view>
+#include <vector>
+
+#include "sim/real/availability.h"
+#include "sim/real/deployment.h"
+#include "sim/real/injector.h"
+#include "sim/real/operator.h"
+#include "sim/real/supervisor.h"
+
+namespace paxos::sim::real {
+
+class Director {
+ public:
+  Director(World& world, Deployment& deployment);
+
+  // Until the end, or until the world has a violation.
+  void Run();
+  [[nodiscard]] const std::vector<Fault>& faults_begun() const { return faults_begun_; }
+
+ private:
+  void RunFaults();
+  void Begin(const Fault& fault);
+  void Operate(const Fault& fault);
+  void Damage(const Fault& fault);
+  void Recover();
+  void Close();
+
+  // Lets the world run for a moment.
+  void Step();
+  // `what` says what has not happened, if `is_done` takes too long.
+  void Await(const std::function<bool()>& is_done, const std::function<std::string()>& what);
+  void AwaitOperator();
+
+  World& world_;
+  Deployment& deployment_;
+  Supervisor supervisor_;
+  Operator operator_;
+  Injector injector_;
+  Availability availability_;
+  std::vector<Fault> faults_begun_;
+  bool has_prepared_ = false;
+};
+
+}  // namespace paxos::sim::real

@@ -1,0 +1,319 @@
+#include "sim/real/injector.h"
+
+#include <fmt/format.h>
+
+#include "sim/real/os/socket.h"
+
+namespace paxos::sim::real {
+namespace {
+
+void Tell(const Unit& unit, std::string_view what, Duration span) {
+  World::Say(fmt::format("{} {}, for {} ms", unit.name(), what, span / milliseconds{1}));
+}
+
+}  // namespace
+
+void Injector::Advance(Duration span) {
+  for (now_ += span; !ends_.empty() && ends_.begin()->first <= now_;) {
+    ends_.extract(ends_.begin()).mapped()();
+    world_.disturbed_at = World::now();
+  }
+}
+
+void Injector::EndAll() {
+  crashes_due_.clear();
+  while (!ends_.empty()) ends_.extract(ends_.begin()).mapped()();
+  world_.disturbed_at = World::now();
+}
+
+void Injector::Tend() {
+  for (const std::function<void()>& crash : std::exchange(crashes_due_, {})) crash();
+}
+
+void Injector::After(Duration span, std::function<void()> end) {
+  world_.disturbed_at = World::now();
+  ends_.emplace(now_ + span, std::move(end));
+}
+
+void Injector::Impair(Server& server, Duration span, Harm harm, std::function<void()> end) {
+  ++server.impairments;
+  if (harm == Harm::kPutsOut && server.outages++ == 0) server.out_since = World::now();
+  After(span, [&server, harm, end = std::move(end)] {
+    --server.impairments;
+    if (harm == Harm::kPutsOut && --server.outages == 0) server.out_since.reset();
+    end();
+    if (server.impairments == 0) World::Say(server.name() + " has no fault any more");
+  });
+}
+
+void Injector::Begin(const Fault& fault) {
+  Server& server = world_.servers[VictimOf(fault, world_.servers.size())];
+  os::Machine& machine = *server.machine;
+  switch (fault.what) {
+    case FaultClass::kCrash:
+      return fault.Pick(0, 3) == 0 ? CrashAtDiskCall(server, fault) : Crash(server, fault);
+    case FaultClass::kHarshCrash:
+      world_.Hit(RealMark::kBlackout);
+      for (Server& each : world_.servers) {
+        Fault own = fault;
+        own.lasts = &each == &server ? fault.lasts : fault.lasts / 8;
+        Crash(each, own);
+      }
+      return;
+    case FaultClass::kPause:
+      Freeze(server, fault.lasts);
+      return Impair(server, fault.lasts, Harm::kPutsOut, [] {});
+    case FaultClass::kSuspend:
+      return FreezeAll();
+    case FaultClass::kSlowTurns:
+      Tell(server, "has a busy processor", fault.lasts);
+      machine.stall_max = milliseconds{20 + fault.Pick(0, 600)};
+      return Impair(server, fault.lasts, Harm::kHampers, [&machine] { machine.stall_max = {}; });
+    case FaultClass::kClients:
+      return DisturbClient(fault);
+    case FaultClass::kDrift:
+      return ChangeClock(server, fault);
+    case FaultClass::kPartition:
+    case FaultClass::kOneWay:
+    case FaultClass::kTails:
+      return ChangeLinks(server, fault);
+    case FaultClass::kLoss:
+      World::Say("connections of " + server.name() + " are reset");
+      for (Random random(fault.choice);
+           const auto& socket : os::kernel().network.ConnectionsOf(machine))
+        if (random.Chance(1, 3)) socket->Reset();
+      return After({}, [] {});
+    case FaultClass::kClog:
+      return Clog(server, fault);
+    case FaultClass::kStrangers:
+      return PassAddressOn(server, fault);
+    case FaultClass::kDiskStall:
+      Tell(server, "has a disk that hangs", fault.lasts);
+      ++machine.disk->hangs;
+      return Impair(server, fault.lasts, Harm::kPutsOut, [&machine] { --machine.disk->hangs; });
+    case FaultClass::kSlowDisk:
+      Tell(server, "has a slow disk", fault.lasts);
+      machine.disk->sync_delay = milliseconds{10 + fault.Pick(0, 500)};
+      return Impair(server, fault.lasts, Harm::kHampers,
+                    [&machine] { machine.disk->sync_delay = {}; });
+    case FaultClass::kDiskFull:
+      return FillDisk(server, fault);
+    case FaultClass::kDiskFailure:
+      return FailDisk(server, fault);
+    default:
+      return;
+  }
+}
+
+// ---- processes ----------------------------------------------------------------------------------
+
+void Injector::Crash(Server& server, const Fault& fault) {
+  const std::uint64_t how = fault.Pick(1, 8);
+  const bool is_frozen = server.process != nullptr && server.process->is_frozen;
+  if (how == 0 && !is_frozen) {
+    Tell(server, "is stopped", fault.lasts);
+    Supervisor::Stop(server);
+  } else if (how < 4) {
+    Tell(server, "is killed", fault.lasts);
+    supervisor_.Kill(server);
+  } else {
+    Tell(server, "loses power", fault.lasts);
+    const std::uint64_t draw = Mix(fault.choice, server.machine->address);
+    supervisor_.PowerOff(server, static_cast<os::Unsynced>(draw % 3), draw);
+  }
+  ++server.holds;
+  Impair(server, fault.lasts, how == 0 ? Harm::kHampers : Harm::kPutsOut, [this, &server] {
+    --server.holds;
+    if (server.is_stopping) supervisor_.Kill(server);
+  });
+}
+
+// Most of the time a disk has nothing under way, and seldom a change of names.
+void Injector::CrashAtDiskCall(Server& server, const Fault& fault) {
+  os::Disk& disk = *server.machine->disk;
+  if (disk.before_step) return;
+  Random random(fault.choice);
+  const bool waits_for_names = random.Chance(1, 2);
+  const auto left = std::make_shared<std::uint64_t>(LogUniform(random, 1, 40));
+  disk.before_step = [this, &server, fault, left,
+                      counts = !waits_for_names](os::Disk::Step step) mutable {
+    counts = counts || step == os::Disk::Step::kNaming;
+    if (!counts || *left == 0 || --*left > 0 || server.process == nullptr) return 0;
+    os::kernel().scheduler.Freeze(*server.process);
+    os::kernel().scheduler.Wake(os::kernel().processes.director());
+    crashes_due_.emplace_back([this, &server, fault] { Crash(server, fault); });
+    world_.Hit(RealMark::kCrashAtDiskCall);
+    return 0;
+  };
+  After(seconds{4}, [&disk] { disk.before_step = nullptr; });
+}
+
+void Injector::Freeze(Unit& unit, Duration span) {
+  Tell(unit, "freezes", span);
+  ++unit.freezes;
+  if (unit.process != nullptr) os::kernel().scheduler.Freeze(*unit.process);
+  After(span, [&unit] {
+    if (--unit.freezes == 0 && unit.process != nullptr) os::kernel().scheduler.Thaw(*unit.process);
+  });
+}
+
+// It costs no CPU, and makes all due that happens only every ten minutes, such as a new generation
+// of a journal.
+void Injector::FreezeAll() {
+  constexpr Duration kLong = std::chrono::minutes{10};
+  for (Server& server : world_.servers) Freeze(server, {});
+  for (ClientUnit& client : world_.clients) Freeze(client, {});
+  World::Say("ten minutes pass");
+  os::kernel().scheduler.SleepUntil(World::now() + kLong);
+  world_.counts.frozen += kLong;
+  Advance({});
+}
+
+void Injector::DisturbClient(const Fault& fault) {
+  ClientUnit& client = world_.clients[fault.Pick(0, world_.clients.size())];
+  if (fault.Pick(1, 2) == 0) {
+    Freeze(client, fault.lasts);
+  } else {
+    World::Say(client.name() + " is killed");
+    supervisor_.Kill(client);
+  }
+  ++client.impairments;
+  After(fault.lasts, [&client] { --client.impairments; });
+}
+
+// The hardware's share of ClockDrift. The clock of the day may do anything that certificates bear.
+void Injector::ChangeClock(Server& server, const Fault& fault) {
+  constexpr std::int64_t kRateMax = 9000;
+  os::Machine& machine =
+      fault.Pick(0, 3) == 0 ? *world_.clients[fault.Pick(1, 2)].machine : *server.machine;
+  const std::int64_t rate = (static_cast<std::int64_t>(fault.Pick(2, 3)) - 1) * kRateMax;
+  const seconds step{static_cast<std::int64_t>(fault.Pick(3, 1200)) - 600};
+  World::Say(fmt::format("the clock of {} runs {} ppm fast, and its time of day steps by {} s",
+                         machine.name, rate, step.count()));
+  machine.clock.Change(World::now(), {.rate = rate});
+  machine.epoch += step;
+}
+
+// ---- networks -----------------------------------------------------------------------------------
+
+void Injector::ChangeLinks(Server& server, const Fault& fault) {
+  os::Network& network = os::kernel().network;
+  const Server& other = world_.servers[fault.Pick(0, world_.servers.size())];
+  const bool hits_all = &other == &server || fault.Pick(1, 2) == 0;
+  const bool is_one_way = fault.what == FaultClass::kOneWay;
+  const bool hits_output = !is_one_way || fault.Pick(2, 2) == 0;
+  const bool hits_input = !is_one_way || !hits_output;
+  std::vector<os::Link*> links;
+  for (const os::Machine& each : os::kernel().machines) {
+    if (&each == server.machine || (!hits_all && &each != other.machine)) continue;
+    if (hits_output) links.push_back(&network.LinkOf(*server.machine, each));
+    if (hits_input) links.push_back(&network.LinkOf(each, *server.machine));
+  }
+  const std::string whom = hits_all ? "all" : other.name();
+  if (fault.what != FaultClass::kTails) {
+    const char* how = !is_one_way   ? "is cut off from "
+                      : hits_output ? "cannot send to "
+                                    : "cannot hear ";
+    Tell(server, how + whom, fault.lasts);
+    for (os::Link* link : links) ++link->cuts;
+    return Impair(server, fault.lasts, hits_all ? Harm::kPutsOut : Harm::kHampers, [links] {
+      for (os::Link* link : links) --link->cuts;
+    });
+  }
+  Random random(fault.choice);
+  const Duration delay = LogUniform(random, milliseconds{10}, milliseconds{400});
+  const std::uint64_t rate = LogUniform(random, 128 << 10, 64 << 20);
+  Tell(server,
+       fmt::format("is {} ms and {} KiB/s away from {}", delay / milliseconds{1}, rate >> 10, whom),
+       fault.lasts);
+  for (os::Link* link : links) {
+    link->extra_delay = delay;
+    link->bytes_per_second = rate;
+  }
+  Impair(server, fault.lasts, Harm::kHampers, [links] {
+    for (os::Link* link : links) {
+      link->extra_delay = {};
+      link->bytes_per_second = 0;
+    }
+  });
+}
+
+// A proxy stalls some connections, each in one direction. Others and later ones work, so a stalled
+// connection impairs nobody.
+void Injector::Clog(Server& server, const Fault& fault) {
+  os::Network& network = os::kernel().network;
+  const bool is_for_good = fault.Pick(0, 3) == 0;
+  const auto random = std::make_shared<Random>(fault.choice);
+  const auto stall = [this, random, is_for_good](const std::shared_ptr<os::Socket>& socket) {
+    if (random->Chance(1, 2)) return;
+    socket->Hold();
+    if (is_for_good) return;
+    After(LogUniform(*random, milliseconds{200}, seconds{12}), [socket] { socket->Release(); });
+  };
+  world_.Hit(is_for_good ? RealMark::kSilentConnection : RealMark::kLateBytes);
+  World::Say("connections of " + server.name() + (is_for_good ? " go silent" : " are held up"));
+  for (const auto& socket : network.ConnectionsOf(*server.machine)) stall(socket);
+  After({}, [] {});
+  if (is_for_good || network.on_connection) return;
+  // For a while, new connections are held up too, at once or after their first bytes.
+  network.on_connection = [&server, stall, random](const std::shared_ptr<os::Socket>& socket) {
+    if (!socket->Touches(*server.machine)) return;
+    const Duration works_for = LogUniform(*random, Duration{10'000}, milliseconds{200});
+    os::kernel().scheduler.At(World::now() + works_for, [stall, socket] { stall(socket); });
+  };
+  Impair(server, fault.lasts, Harm::kHampers, [&network] { network.on_connection = nullptr; });
+}
+
+void Injector::PassAddressOn(Server& server, const Fault& fault) {
+  os::Network& network = os::kernel().network;
+  const Server& other = world_.servers[fault.Pick(0, world_.servers.size())];
+  Tell(server, "loses power, and " + other.name() + " gets its address", fault.lasts);
+  supervisor_.PowerOff(server, os::Unsynced::kLost, fault.choice);
+  network.Assign(server.machine->address, *other.machine);
+  if (&other != &server) world_.Hit(RealMark::kAddressTaken);
+  ++server.holds;
+  Impair(server, fault.lasts, Harm::kPutsOut, [&server, &network] {
+    --server.holds;
+    network.Assign(server.machine->address, *server.machine);
+  });
+}
+
+// ---- disks --------------------------------------------------------------------------------------
+
+// A write that fails can leave a part of its record behind.
+void Injector::TroubleDisk(Server& server, Duration span, std::function<void()> end) {
+  ++server.disk_troubles;
+  server.may_end = server.may_be_in_doubt = true;
+  Impair(server, span, Harm::kHampers, [&server, end = std::move(end)] {
+    --server.disk_troubles;
+    server.disk_troubled_at = World::now();
+    end();
+  });
+}
+
+void Injector::FillDisk(Server& server, const Fault& fault) {
+  os::Disk& disk = *server.machine->disk;
+  Random random(fault.choice);
+  disk.free_bytes = random.Chance(1, 3) ? 0 : LogUniform(random, 4 << 10, 8 << 20);
+  Tell(server, fmt::format("has {} KiB free", *disk.free_bytes >> 10), fault.lasts);
+  TroubleDisk(server, fault.lasts, [&disk] { disk.free_bytes.reset(); });
+}
+
+void Injector::FailDisk(Server& server, const Fault& fault) {
+  os::Machine& machine = *server.machine;
+  Random random(fault.choice);
+  if (random.Chance(1, 3) || machine.disk->before_step) {
+    machine.descriptors_max = static_cast<int>(random.Between(8, 80));
+    Tell(server, fmt::format("may have {} descriptors", machine.descriptors_max), fault.lasts);
+    return TroubleDisk(server, fault.lasts,
+                       [&machine] { machine.descriptors_max = std::numeric_limits<int>::max(); });
+  }
+  const std::uint64_t one_in = LogUniform(random, 2, 200);
+  Tell(server, fmt::format("has a disk that fails one call in {}", one_in), fault.lasts);
+  machine.disk->before_step = [random, one_in](os::Disk::Step /*step*/) mutable {
+    return random.Chance(1, one_in) ? EIO : 0;
+  };
+  TroubleDisk(server, fault.lasts, [&machine] { machine.disk->before_step = nullptr; });
+}
+
+}  // namespace paxos::sim::real

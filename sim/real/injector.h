@@ -1,0 +1,57 @@
+// Begins and ends the faults of processes, networks and disks. It goes by a time of its own, which
+// the director can hold still.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "sim/real/supervisor.h"
+#include "sim/real/world.h"
+
+namespace paxos::sim::real {
+
+class Injector {
+ public:
+  Injector(World& world, Supervisor& supervisor) : world_(world), supervisor_(supervisor) {}
+
+  [[nodiscard]] Time now() const { return now_; }
+  // Lets so much of its time pass, and ends the faults that are due.
+  void Advance(Duration span);
+  // Nothing happens for the classes that are the director's own.
+  void Begin(const Fault& fault);
+  // Crashes the servers that were stopped at a call of their disk for that.
+  void Tend();
+  void EndAll();
+  [[nodiscard]] bool IsIdle() const { return ends_.empty(); }
+
+ private:
+  // Whether a server can still vote under a fault, if only slowly.
+  enum class Harm : std::uint8_t { kHampers, kPutsOut };
+
+  void After(Duration span, std::function<void()> end);
+  void Impair(Server& server, Duration span, Harm harm, std::function<void()> end);
+  void TroubleDisk(Server& server, Duration span, std::function<void()> end);
+
+  void Crash(Server& server, const Fault& fault);
+  void CrashAtDiskCall(Server& server, const Fault& fault);
+  void Freeze(Unit& unit, Duration span);
+  void FreezeAll();
+  void DisturbClient(const Fault& fault);
+  void ChangeClock(Server& server, const Fault& fault);
+
+  void ChangeLinks(Server& server, const Fault& fault);
+  void Clog(Server& server, const Fault& fault);
+  void PassAddressOn(Server& server, const Fault& fault);
+
+  void FillDisk(Server& server, const Fault& fault);
+  void FailDisk(Server& server, const Fault& fault);
+
+  World& world_;
+  Supervisor& supervisor_;
+  Time now_{};
+  std::multimap<Time, std::function<void()>> ends_;
+  std::vector<std::function<void()>> crashes_due_;
+};
+
+}  // namespace paxos::sim::real

@@ -1,0 +1,230 @@
+#include "sim/real/machine_deployment.h"
+
+#include <unistd.h>
+
+#include <array>
+#include <latch>
+#include <thread>
+
+#include "net/service/admin.h"
+#include "net/service/certificates.h"
+#include "sim/machine/folders.h"
+#include "sim/real/observed_machine.h"
+
+namespace paxos::sim::real {
+namespace {
+
+constexpr std::size_t kVoters = 3;
+
+}  // namespace
+
+void MachineDeployment::LogToTrace(service::Severity severity, const std::string& line) {
+  constexpr std::array kWords = {"", "warning: ", "error: "};
+  World::Say(kWords.at(static_cast<std::size_t>(severity)) + line);
+}
+
+MachineDeployment::MachineDeployment(World& world, MachineTest<> test, std::size_t groups)
+    : world_(world),
+      has_tls_(world.plan.chance.Of(Subject::kSwarm, 100).Chance(1, 8)),
+      test_(std::move(test)) {
+  for (std::size_t i = 0; i < groups; ++i) judges_.emplace_back(world, i, test_);
+}
+
+// ---- options ------------------------------------------------------------------------------------
+
+std::string MachineDeployment::FolderOfCertificate(const std::string& holder) const {
+  return has_tls_ ? "../etc/" + holder : "";
+}
+
+Random MachineDeployment::DrawsOfProcess(std::uint64_t stream) const {
+  return world_.plan.chance.Of(Subject::kClient, static_cast<std::uint64_t>(::getpid()), stream);
+}
+
+std::unique_ptr<ServiceMachine> MachineDeployment::MakeMachine(std::size_t group) const {
+  return Observed(test_.make(), judges_.at(group));
+}
+
+// Sizes are small, so that a short run fills them.
+service::ServiceOptions MachineDeployment::DrawServiceOptions() const {
+  const FaultClasses& classes = world_.plan.classes;
+  Random random = world_.plan.chance.Of(Subject::kSwarm, 101);
+  service::ServiceOptions options;
+  options.machine_level = test_.level;
+  options.has_standby_thread = random.Chance(3, 4);
+  options.on_lead = [this](std::optional<std::uint64_t> fence) {
+    if (fence) ++world_.counts.leader_changes;
+  };
+  options.storage.free_bytes_min = 1 << 20;
+  options.storage.write_buffer_bytes = LogUniform(random, 64 << 10, 1 << 20);
+  options.storage.log_step_bytes = random.Below(3) * (32 << 10);
+  options.storage.check_interval = seconds{random.Between(5, 60)};
+  ReplicaOptions& replica = options.tuning.replica;
+  replica.checkpoint_commands = LogUniform(random, 8, 1024);
+  if (classes.Has(FaultClass::kSnapshots)) {
+    replica.snapshot_log_bytes = LogUniform(random, 4 << 10, 256 << 10);
+    replica.covered_log_bytes = LogUniform(random, 1 << 10, 64 << 10);
+    replica.snapshot_part_bytes = LogUniform(random, 4 << 10, 512 << 10);
+  }
+  if (classes.Has(FaultClass::kTinyKnobs))
+    replica.tail_bytes_max = LogUniform(random, 1 << 10, 1 << 20);
+  if (classes.Has(FaultClass::kReadLeases)) options.read_lease = milliseconds{250};
+  return options;
+}
+
+service::ClientOptions MachineDeployment::OptionsOfUser(const std::string& user) const {
+  return {.servers = world_.Endpoints(), .tls = FolderOfCertificate(user), .log = LogToTrace};
+}
+
+// ---- servers ------------------------------------------------------------------------------------
+
+void MachineDeployment::OnVerdicts(Server& server,
+                                   const std::map<std::string, ServerVerdict>& verdicts) const {
+  server.is_ready = true;
+  for (const auto& [group, verdict] : verdicts) {
+    server.is_ready = server.is_ready && verdict.state == ServerState::kServing;
+    const bool has_failed = verdict.state == ServerState::kFailed;
+    const bool is_wrong =
+        verdict.state == ServerState::kForked || verdict.state == ServerState::kDiffering;
+    if (server.is_damaged || server.is_stopping || (!has_failed && !is_wrong)) continue;
+    if (has_failed && server.may_end)
+      world_.Hit(RealMark::kEndedByDisk);
+    else
+      world_.Fail("ENDED", "although its disk is whole, the replica of " + group + " on " +
+                               server.name() + " is " + Describe(verdict));
+  }
+}
+
+// ---- clients ------------------------------------------------------------------------------------
+
+void MachineDeployment::Send(service::Client& client, std::size_t group, Random& random,
+                             const std::function<void(bool)>& on_end) const {
+  CallJudge& judge = judges_[group];
+  if (test_.draw_question && random.Chance(1, 3)) {
+    const std::string question = test_.draw_question(random);
+    const CallJudge::Id id = judge.OnSent(Payload::kQuestion, question);
+    return client.Ask(question, [&judge, id, on_end](const Result<std::string>& answer) {
+      on_end(judge.OnAnswer(id, answer));
+    });
+  }
+  const std::string call = test_.draw_call(random);
+  const CallJudge::Id id = judge.OnSent(Payload::kCall, call);
+  const auto on_reply = [&judge, id, on_end](const Result<std::string>& reply) {
+    on_end(judge.OnReply(id, reply));
+  };
+  if (random.Chance(3, 4))
+    client.Call(WithId(call, id), on_reply);
+  else
+    client.Call(WithId(call, id), LogUniform(random, milliseconds{5}, seconds{5}), on_reply);
+}
+
+void MachineDeployment::KeepAsking(std::size_t client,
+                                   const std::vector<service::Client*>& clients) const {
+  std::vector<std::jthread> threads;
+  threads.reserve(clients.size());
+  for (std::size_t group = 0; group < clients.size(); ++group) {
+    threads.emplace_back([this, client, group, &clients] {
+      for (Random random = DrawsOfProcess(group); !world_.is_closing;) {
+        const auto burst =
+            static_cast<std::ptrdiff_t>(random.Chance(1, 8) ? random.Between(2, 8) : 1);
+        const auto under_way = std::make_shared<std::latch>(burst);
+        world_.OnAsking(client, group);
+        for (std::ptrdiff_t i = 0; i < burst; ++i) {
+          Send(*clients[group], group, random, [this, client, group, under_way](bool is_served) {
+            if (is_served) world_.OnAnswer(client, group);
+            under_way->count_down();
+          });
+        }
+        under_way->wait();
+        std::this_thread::sleep_for(world_.DrawRest(random));
+      }
+    });
+  }
+}
+
+void MachineDeployment::Judge() const {
+  const detail::MakeMachine make = detail::Opening(test_.make);
+  for (const CallJudge& judge : judges_) judge.Replay(make);
+}
+
+// ---- the operator -------------------------------------------------------------------------------
+
+Status MachineDeployment::AsAdmin(const AdminWork& work) const {
+  const auto admin = service::AdminClient::Make(OptionsOfUser(service::kAdminUser));
+  return admin ? work(**admin) : admin.error();
+}
+
+Status MachineDeployment::AsAdminIn(std::size_t group, const GroupWork& work) const {
+  return AsAdmin([&](service::AdminClient& admin) {
+    const Result<service::Survey> survey = admin.TakeSurvey();
+    const auto options = survey ? admin.OptionsOf(*survey, NameOf(group)) : survey.error();
+    return options ? work(*options) : options.error();
+  });
+}
+
+std::vector<Command> MachineDeployment::CommandsOf(const Fault& fault) {
+  const std::size_t group = fault.Pick(0, groups());
+  if (fault.what == FaultClass::kSnapshots && fault.Pick(1, 2) == 0)
+    return {{"verify " + NameOf(group), [this, group] { return VerifyGroup(group); }, true}};
+  if (fault.what == FaultClass::kSnapshots)
+    return {{"backup " + NameOf(group), [this, group] { return BackUp(group); }, true}};
+  const std::string to = world_.servers[VictimOf(fault, servers())].name();
+  const auto hand_over = [this, group, to](service::AdminClient& admin) {
+    const Result<std::string> done = admin.HandOver(NameOf(group), to);
+    if (done) ++world_.counts.handovers;
+    return StatusOf(done);
+  };
+  return {{"handover " + NameOf(group) + " " + to, [=, this] { return AsAdmin(hand_over); }, true}};
+}
+
+Status MachineDeployment::CheckReady() const {
+  return AsAdmin([this](service::AdminClient& admin) {
+    const Result<service::Survey> survey = admin.TakeSurvey();
+    return survey ? CheckReady(*survey) : survey.error();
+  });
+}
+
+Status MachineDeployment::CheckReady(const service::Survey& survey) const {
+  for (const service::HostInfo& host : survey.hosts) {
+    if (!host.trouble.ok()) return host.trouble.Annotate(host.address);
+    for (const service::ReplicaInfo& replica : host.replicas) {
+      if (replica.verdict.state == ServerState::kServing) continue;
+      return {ErrorCode::kUnavailable,
+              replica.group + " on " + host.self.name + " is " + Describe(replica.verdict)};
+    }
+  }
+  for (std::size_t i = 0; i < groups(); ++i) {
+    const auto group = survey.groups.find(NameOf(i));
+    if (group == survey.groups.end() || group->second.ready_voters != kVoters ||
+        group->second.members.members.size() != kVoters)
+      return {ErrorCode::kUnavailable, NameOf(i) + " does not have three ready voters"};
+  }
+  return Status::Ok();
+}
+
+Status MachineDeployment::Verify() const {
+  for (std::size_t group = 0; group < groups(); ++group)
+    if (Status verified = VerifyGroup(group); !verified.ok()) return verified;
+  return Status::Ok();
+}
+
+Status MachineDeployment::VerifyGroup(std::size_t group) const {
+  if (!test_.compares_snapshots || !test_.make()->HasEqualSnapshots()) return Status::Ok();
+  return AsAdminIn(group, [&](const service::ClientOptions& options) {
+    const Result<StateComparison> compared = service::Verify(options);
+    if (!compared || compared->AreAllSame()) return StatusOf(compared);
+    if (!compared->Complaint().empty())
+      world_.Fail("DIFFERS", "in " + NameOf(group) + ", " + compared->Complaint());
+    return Status(ErrorCode::kUnavailable, Describe(*compared));
+  });
+}
+
+Status MachineDeployment::BackUp(std::size_t group) const {
+  return AsAdminIn(group, [this](const service::ClientOptions& options) {
+    if (const auto saved = service::Backup(options, "backup"); !saved) return saved.error();
+    const Status checked = StatusOf(service::CheckBackup("backup"));
+    if (!checked.ok()) world_.Fail("BACKUP", "a new backup is not whole: " + checked.message());
+    return checked;
+  });
+}
+
+}  // namespace paxos::sim::real

@@ -1,0 +1,72 @@
+// What deployments of a state machine have in common, whether its servers are lone services or
+// hosts: their options, their clients, the operator's checks, and the judges of calls.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <string>
+
+#include "net/service/admin_client.h"
+#include "net/service/client.h"
+#include "sim/machine/machine.h"
+#include "sim/real/call_judge.h"
+#include "sim/real/deployment.h"
+
+namespace paxos::sim::real {
+
+template <class T>
+Status StatusOf(const Result<T>& result) {
+  return result ? Status::Ok() : result.error();
+}
+
+// Three lone services.
+std::unique_ptr<Deployment> MakeServices(World& world, MachineTest<> test);
+// Three or four hosts with a few groups, with a journal or without.
+std::unique_ptr<Deployment> MakeHosts(World& world, MachineTest<> test);
+
+class MachineDeployment : public Deployment {
+ public:
+  [[nodiscard]] std::size_t groups() const final { return judges_.size(); }
+  std::vector<Command> CommandsOf(const Fault& fault) override;
+  Status CheckReady() const final;
+  Status Verify() const final;
+  void Judge() const final;
+
+ protected:
+  MachineDeployment(World& world, MachineTest<> test, std::size_t groups);
+
+  static void LogToTrace(service::Severity severity, const std::string& line);
+  static std::string NameOf(std::size_t group) { return "g" + std::to_string(group); }
+  // Empty without TLS.
+  [[nodiscard]] std::string FolderOfCertificate(const std::string& holder) const;
+  [[nodiscard]] std::unique_ptr<ServiceMachine> MakeMachine(std::size_t group) const;
+  [[nodiscard]] service::ServiceOptions DrawServiceOptions() const;
+  [[nodiscard]] virtual service::ClientOptions OptionsOfUser(const std::string& user) const;
+  using AdminWork = std::function<Status(service::AdminClient&)>;
+  Status AsAdmin(const AdminWork& work) const;
+
+  // For a server, several times a second: fails the run if a replica has ended without a cause.
+  void OnVerdicts(Server& server, const std::map<std::string, ServerVerdict>& verdicts) const;
+  // Sends one call or question. `on_end` is told whether the group has served it.
+  void Send(service::Client& client, std::size_t group, Random& random,
+            const std::function<void(bool)>& on_end) const;
+  // Until World::is_closing, with a thread for each group. `clients` has the client of each.
+  void KeepAsking(std::size_t client, const std::vector<service::Client*>& clients) const;
+  // Another stream in each process.
+  [[nodiscard]] Random DrawsOfProcess(std::uint64_t stream) const;
+
+  World& world_;
+  const bool has_tls_;
+
+ private:
+  Status VerifyGroup(std::size_t group) const;
+  Status BackUp(std::size_t group) const;
+  Status CheckReady(const service::Survey& survey) const;
+  using GroupWork = std::function<Status(const service::ClientOptions&)>;
+  Status AsAdminIn(std::size_t group, const GroupWork& work) const;
+
+  const MachineTest<> test_;
+  mutable std::deque<CallJudge> judges_;
+};
+
+}  // namespace paxos::sim::real

@@ -1,0 +1,44 @@
+// The coverage marks of runs of real servers (judges/marks.h).
+#pragma once
+
+#include <array>
+#include <cstdint>
+
+#include "sim/judges/marks.h"
+
+namespace paxos::sim::real {
+
+enum class RealMark : std::uint8_t {
+  kTornWrite,
+  kCrashAtDiskCall,
+  kBlackout,
+  kOldBlockLost,
+  kLastBlockLost,
+  kAnyBlockLost,
+  kDiskReplaced,
+  kEndedByDisk,
+  kLateBytes,
+  kSilentConnection,
+  kAddressTaken,
+  kOperatorInterrupted,
+  kGroupShrunk,
+};
+
+inline constexpr std::array<NamedMark<RealMark>, 13> kRealMarks = {{
+    {RealMark::kTornWrite, {"torn-write", "a power loss tore a write"}},
+    {RealMark::kCrashAtDiskCall, {"crash-at-disk-call", "a server crashed between two disk calls"}},
+    {RealMark::kBlackout, {"blackout", "all servers crashed together"}},
+    {RealMark::kOldBlockLost, {"old-block-lost", "a disk lost a block that peers can replace"}},
+    {RealMark::kLastBlockLost, {"last-block-lost", "a disk lost the last block of a log"}},
+    {RealMark::kAnyBlockLost, {"any-block-lost", "a disk lost some block of some file"}},
+    {RealMark::kDiskReplaced, {"disk-replaced", "a server came back with an empty disk"}},
+    {RealMark::kEndedByDisk, {"ended-by-disk", "a full or failing disk ended a replica"}},
+    {RealMark::kLateBytes, {"late-bytes", "a connection was held up for seconds"}},
+    {RealMark::kSilentConnection, {"silent-connection", "a connection went silent for good"}},
+    {RealMark::kAddressTaken, {"address-taken", "a server answered at a dead server's address"}},
+    {RealMark::kOperatorInterrupted, {"operator-interrupted", "an operator's command was killed"}},
+    {RealMark::kGroupShrunk, {"group-shrunk", "the operator removed a voter"}},
+}};
+static_assert(IsInOrder(kRealMarks));
+
+}  // namespace paxos::sim::real

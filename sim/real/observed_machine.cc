@@ -1,0 +1,162 @@
+#include "sim/real/observed_machine.h"
+
+#include <cstring>
+
+#include "paxos/disk_state.h"
+#include "sim/world/hash.h"
+
+namespace paxos::sim::real {
+namespace {
+
+std::string_view WithoutId(std::string_view call) {
+  return call.substr(0, call.size() - sizeof(CallJudge::Id));
+}
+
+std::uint64_t HashOfOutcome(const CallOutcome& outcome) {
+  Hash hash;
+  if (outcome.reply) hash.Add(*outcome.reply);
+  for (const LateReply& each : outcome.late) {
+    hash.Add(each.session.value());
+    hash.Add(each.seq);
+    hash.Add(each.payload);
+  }
+  return hash.value();
+}
+
+class ObservedMachine final : public ServiceMachine {
+ public:
+  ObservedMachine(std::unique_ptr<ServiceMachine> machine, CallJudge& judge)
+      : real_(std::move(machine)), judge_(judge) {}
+
+  // ---- what changes the state
+  void BeforeCommand(const ApplyContext& context) override {
+    command_ = context;
+    inputs_ = 0;
+    Give(Function::kBefore, static_cast<std::uint64_t>(context.log_time.time_since_epoch().count()),
+         [context](SessionStateMachine& to) {
+           to.BeforeCommand(context);
+           return CallOutcome{};
+         });
+  }
+  CallOutcome Apply(const CallContext& context, std::string_view bytes) override {
+    CallJudge::Id id = 0;
+    std::memcpy(&id, bytes.data() + WithoutId(bytes).size(), sizeof id);
+    CallOutcome outcome = Give(Function::kApply, Mix(HashOf(bytes), context.seq),
+                               [context, call = std::string(WithoutId(bytes)),
+                                user = std::string(context.user)](SessionStateMachine& to) {
+                                 CallContext with_user = context;
+                                 with_user.user = user;
+                                 return to.Apply(with_user, call);
+                               });
+    if (!HasFailed()) judge_.OnApplied(id, context.index, outcome.reply);
+    return outcome;
+  }
+  std::vector<LateReply> OnCancel(const CallContext& context, std::uint64_t target) override {
+    return Give(Function::kCancel, target,
+                [context, target, user = std::string(context.user)](SessionStateMachine& to) {
+                  CallContext with_user = context;
+                  with_user.user = user;
+                  return CallOutcome{.late = to.OnCancel(with_user, target)};
+                })
+        .late;
+  }
+  std::vector<LateReply> OnSessionsEnd(const ApplyContext& context,
+                                       const std::vector<SessionId>& ended) override {
+    return Give(Function::kEnd, ended.size(),
+                [context, ended](SessionStateMachine& to) {
+                  return CallOutcome{.late = to.OnSessionsEnd(context, ended)};
+                })
+        .late;
+  }
+  std::vector<LateReply> OnSessionsExpire(const ApplyContext& context,
+                                          const std::vector<SessionId>& ended) override {
+    return Give(Function::kExpire, ended.size(),
+                [context, ended](SessionStateMachine& to) {
+                  return CallOutcome{.late = to.OnSessionsExpire(context, ended)};
+                })
+        .late;
+  }
+  std::vector<LateReply> OnTick(const ApplyContext& context) override {
+    return Give(Function::kTick, 0,
+                [context](SessionStateMachine& to) {
+                  return CallOutcome{.late = to.OnTick(context)};
+                })
+        .late;
+  }
+
+  // ---- the rest is passed on
+  [[nodiscard]] std::string Answer(std::string_view question) const override {
+    return real_->Answer(question);
+  }
+  [[nodiscard]] std::string AnswerAtLevels(const Levels& levels,
+                                           std::string_view question) const override {
+    return real_->AnswerAtLevels(levels, question);
+  }
+  [[nodiscard]] std::optional<bool> CanRead(std::uint32_t level,
+                                            std::string_view call) const override {
+    return real_->CanRead(level, WithoutId(call));
+  }
+  [[nodiscard]] bool MeansUnreadable(std::string_view reply) const override {
+    return real_->MeansUnreadable(reply);
+  }
+  [[nodiscard]] bool NeedsUsers(const Levels& at) const override { return real_->NeedsUsers(at); }
+  [[nodiscard]] std::uint32_t UnderstoodLevel() const override { return real_->UnderstoodLevel(); }
+  [[nodiscard]] bool HasEqualSnapshots() const override { return real_->HasEqualSnapshots(); }
+  void TellMistakesTo(const std::function<void(const std::string&)>& tell) override {
+    real_->TellMistakesTo(tell);
+  }
+  [[nodiscard]] std::optional<LogTime> NextTickDue() const override { return real_->NextTickDue(); }
+  [[nodiscard]] bool IsRevoked(SessionId id) const override { return real_->IsRevoked(id); }
+  [[nodiscard]] bool MayRevoke() const override { return real_->MayRevoke(); }
+  [[nodiscard]] std::size_t WeightOf(SessionId id) const override { return real_->WeightOf(id); }
+  bool DropsStrayReply(const LateReply& reply) override { return real_->DropsStrayReply(reply); }
+  void TakeEvents(std::vector<EmittedEvent>& events) override { real_->TakeEvents(events); }
+  [[nodiscard]] std::string Snapshot() const override { return real_->Snapshot(); }
+  Status Restore(std::string_view snapshot) override { return real_->Restore(snapshot); }
+  [[nodiscard]] bool StreamsState() const override { return real_->StreamsState(); }
+  Status SaveTo(const FrozenState::Sink& sink) const override { return real_->SaveTo(sink); }
+  Status RestoreFrom(StateSource& snapshot) override { return real_->RestoreFrom(snapshot); }
+  [[nodiscard]] std::unique_ptr<SessionStateMachine> MakeEmpty() const override {
+    return real_->MakeEmpty();
+  }
+  void Swap(SessionStateMachine& other) override { real_->Swap(other); }
+  [[nodiscard]] DiskState* disk_state() override { return real_->disk_state(); }
+
+ private:
+  enum class Function : std::uint8_t { kBefore, kApply, kCancel, kEnd, kExpire, kTick };
+
+  // The server stops then, and drops the reply [K3].
+  [[nodiscard]] bool HasFailed() const {
+    const DiskState* const database = real_->disk_state();
+    return database != nullptr && !database->failure().ok();
+  }
+
+  template <class Call>
+  CallOutcome Give(Function function, std::uint64_t arguments, const Call& call) {
+    const std::size_t number = inputs_++;
+    judge_.OnInput(command_, number,
+                   {Mix(arguments, static_cast<std::uint64_t>(function)),
+                    [call](SessionStateMachine& to) { return HashOfOutcome(call(to)); }});
+    CallOutcome outcome = call(*real_);
+    if (!HasFailed()) judge_.OnOutput(command_.index, number, HashOfOutcome(outcome));
+    return outcome;
+  }
+
+  const std::unique_ptr<ServiceMachine> real_;
+  CallJudge& judge_;
+  ApplyContext command_;
+  std::size_t inputs_ = 0;  // of that command
+};
+
+}  // namespace
+
+std::string WithId(std::string call, CallJudge::Id id) {
+  return call.append(reinterpret_cast<const char*>(&id), sizeof id);
+}
+
+std::unique_ptr<ServiceMachine> Observed(std::unique_ptr<ServiceMachine> machine,
+                                         CallJudge& judge) {
+  return std::make_unique<ObservedMachine>(std::move(machine), judge);
+}
+
+}  // namespace paxos::sim::real

@@ -1,0 +1,18 @@
+// Stands between a real server and its state machine, and tells a CallJudge what the machine is
+// given and what it replies. Clients append the id of each call to its bytes, and this takes the id
+// off again.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "paxos/session/service_machine.h"
+#include "sim/real/call_judge.h"
+
+namespace paxos::sim::real {
+
+std::string WithId(std::string call, CallJudge::Id id);
+
+std::unique_ptr<ServiceMachine> Observed(std::unique_ptr<ServiceMachine> machine, CallJudge& judge);
+
+}  // namespace paxos::sim::real

@@ -1,0 +1,231 @@
+#include "sim/real/realsim/locks.h"
+
+#include <fcntl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <thread>
+
+#include "lockservice/client/members_io.h"
+#include "lockservice/client/session_io.h"
+#include "lockservice/lockd/lockd.h"
+#include "sim/locks/deal.h"
+#include "sim/locks/order.h"
+#include "sim/real/os/memory.h"
+#include "sim/real/supervisor.h"
+
+namespace paxos::sim::real {
+namespace {
+
+namespace locks = lockservice;
+using Words = std::vector<std::string>;
+
+constexpr const char* kClusterFile = "cluster.json";
+constexpr const char* kFirstClusterFile = "../tmp/cluster.json";
+
+[[noreturn]] void BeLockd(Words words) {
+  std::string name = "lockd";
+  std::vector<char*> argv{name.data()};
+  for (std::string& word : words) argv.push_back(word.data());
+  std::exit(locks::RunLockd(static_cast<int>(argv.size()), argv.data()));
+}
+
+// In a process of its own. Returns the exit code.
+int RunCommand(const Words& words) {
+  const int child = ::fork();
+  if (child == 0) BeLockd(words);
+  int status = 0;
+  ::waitpid(child, &status, 0);
+  return WIFEXITED(status) ? WEXITSTATUS(status) : static_cast<int>(locks::ExitCode::kBug);
+}
+
+bool SyncPath(const char* path) {
+  const int fd = ::open(path, O_RDONLY);
+  const bool is_synced = ::fsync(fd) == 0;
+  ::close(fd);
+  return fd >= 0 && is_synced;
+}
+
+bool InstallClusterFile() {
+  std::error_code error;
+  std::filesystem::copy_file(kFirstClusterFile, kClusterFile,
+                             std::filesystem::copy_options::overwrite_existing, error);
+  return !error && SyncPath(kClusterFile) && SyncPath(".");
+}
+
+class LockServers final : public Deployment {
+ public:
+  explicit LockServers(World& world) : world_(world) {}
+
+  [[nodiscard]] std::size_t servers() const override { return 3; }
+  [[nodiscard]] std::size_t groups() const override { return 1; }
+  [[nodiscard]] History history() const override { return history_; }
+
+  // ---- servers
+  Status Prepare() const override {
+    Words words{"genesis", "--out", kFirstClusterFile};
+    for (const Server& each : world_.servers)
+      words.insert(words.end(), {"--node", each.Description()});
+    return RunCommand(words) == 0 ? Status::Ok()
+                                  : Status(ErrorCode::kInternal, "genesis has failed");
+  }
+
+  [[nodiscard]] int Serve(Server& server) const override {
+    if (server.disk == Server::Disk::kFirst) {
+      if (!InstallClusterFile()) return ExitCodeOf({ErrorCode::kIo, "no cluster file"});
+      const int made = RunCommand(
+          {"init", "--cluster", kClusterFile, "--name", server.name(), "--dir", "data", "--again"});
+      if (made != 0 && made != static_cast<int>(locks::ExitCode::kConflict)) return made;
+      server.disk = Server::Disk::kInUse;
+    }
+    server.is_ready = true;  // lockd says more only to its clients
+    Words words{"run"};
+    if (server.disk == Server::Disk::kNew)
+      words = {"join", "--replace", server.name(), "--endpoints", world_.Endpoints()};
+    else if (server.new_disks == 0)
+      words = {"run", "--cluster", kClusterFile};
+    words.insert(words.end(), {"--dir", "data", "--insecure", "--listen-peer", "0.0.0.0:7101",
+                               "--listen-client", "0.0.0.0:7201"});
+    if (world_.plan.classes.Has(FaultClass::kReadLeases))
+      words.insert(words.end(), {"--read-lease", "250ms"});
+    BeLockd(words);
+  }
+
+  // ---- clients
+  Status RunClient(std::size_t client) const override {
+    Random random = world_.plan.chance.Of(Subject::kClient, static_cast<std::uint64_t>(::getpid()));
+    while (!world_.is_closing) {
+      world_.OnAsking(client, 0);
+      const auto session =
+          locks::Session::Open({.client = {.endpoints = Endpoints()},
+                                .ttl = milliseconds{random.Between(1'000, 10'000)}});
+      if (!session) continue;
+      while (!world_.is_closing && TakeTurn(client, **session, random))
+        std::this_thread::sleep_for(world_.DrawRest(random));
+    }
+    world_.OnAnswer(client, 0);
+    return Status::Ok();
+  }
+
+  void Judge() const override {
+    std::optional<Finding> finding = JudgeHistory(history_);
+    const OrderVerdict order = JudgeOrder(history_);
+    if (!finding) finding = order.finding;
+    if (!finding && order.owed > 0) finding = {"INV-20", "the search for an order was given up"};
+    if (finding) world_.Fail(finding->tag, finding->what);
+  }
+
+  // ---- the operator
+  std::vector<Command> CommandsOf(const Fault& fault) override {
+    if (fault.what != FaultClass::kHandover) return {};
+    const auto hand_over = [this] {
+      const auto done = locks::HandOver({.endpoints = Endpoints(), .timeout = seconds{10}}, {});
+      if (done && done->answer.state == ChangeState::kDone) ++world_.counts.handovers;
+      return done ? Status::Ok() : done.error();
+    };
+    return {{"handover", hand_over, true}};
+  }
+
+  Status CheckReady() const override {
+    const auto asked = locks::AskLeaderForMembers({.endpoints = Endpoints()});
+    if (!asked) return asked.error();
+    for (const MemberStatus& each : asked->members.members) {
+      if (!each.health || !each.health->is_ready || each.member.role != MemberRole::kVoter)
+        return {ErrorCode::kUnavailable, TitleOf(each.member) + " is no ready voter"};
+    }
+    return Status::Ok();
+  }
+
+  // The lock judges see each difference that matters.
+  Status Verify() const override { return Status::Ok(); }
+
+ private:
+  [[nodiscard]] Words Endpoints() const {
+    Words all;
+    for (const Server& each : world_.servers) all.push_back(each.ClientAddress());
+    return all;
+  }
+
+  // Takes a lock, holds it and gives it back, or only looks at it. False: the session is lost.
+  bool TakeTurn(std::size_t client, locks::Session& session, Random& random) const {
+    const std::string name = "lock" + std::to_string(random.Below(2));
+    world_.OnAsking(client, 0);
+    if (random.Chance(1, 4)) {
+      const locks::Query query = locks::GetLock{name};
+      const std::size_t deal = Begin(client, locks::ReadRequest{query});
+      const Result<locks::ReadResult> read = session.ReadIndexed(query);
+      if (read) End(client, deal, *read);
+      return read.has_value();
+    }
+    const locks::OwnerId owner = session.NewOwner();
+    const auto mode = random.Chance(1, 3) ? locks::AcquireMode::kTry : locks::AcquireMode::kWait;
+    const locks::CallResult taken = Call(client, session, locks::Acquire{name, owner, mode});
+    const auto* const granted = std::get_if<locks::Granted>(&taken);
+    if (granted == nullptr) return !std::holds_alternative<locks::CallError>(taken);
+    Hold(client, session, {client, name, granted->token.value()}, random);
+    world_.OnAsking(client, 0);
+    return std::holds_alternative<locks::Released>(
+        Call(client, session, locks::Release{name, owner, granted->token}));
+  }
+
+  // The belief ends at the last moment at which the session has said that its locks are valid.
+  void Hold(std::size_t client, locks::Session& session, const Belief& belief,
+            Random& random) const {
+    std::size_t place = 0;
+    {
+      const os::InKernel in_kernel;
+      place = history_.beliefs.size();
+      history_.beliefs.push_back(belief);
+    }
+    const Time begin = history_.beliefs[place].begin = history_.beliefs[place].end = World::now();
+    world_.OnAnswer(client, 0);
+    for (const Time until = begin + LogUniform(random, milliseconds{1}, seconds{3});
+         World::now() < until; std::this_thread::sleep_for(milliseconds{25})) {
+      const Time before = World::now();
+      if (session.remaining() > Duration{}) history_.beliefs[place].end = before;
+    }
+  }
+
+  locks::CallResult Call(std::size_t client, locks::Session& session,
+                         const locks::Operation& operation) const {
+    locks::CallRequest request;
+    request.session = session.id();
+    request.operation = operation;
+    const std::size_t deal = Begin(client, request);
+    locks::CallResult result = session.Call(operation, {.timeout = seconds{3}});
+    End(client, deal, result);
+    return result;
+  }
+
+  std::size_t Begin(std::size_t client, const locks::RequestBody& request) const {
+    const os::InKernel in_kernel;
+    Deal& deal = history_.deals.emplace_back(*DealOf(request));
+    deal.client = client;
+    deal.invoked = World::now();
+    return history_.deals.size() - 1;
+  }
+
+  void End(std::size_t client, std::size_t place, const locks::CallResult& result) const {
+    Deal& deal = history_.deals[place];
+    deal.returned = World::now();
+    NoteResult(result, deal);
+    if (deal.outcome == Outcome::kOpen) return;
+    world_.OnAnswer(client, 0);
+    const bool is_read = deal.deed == Deed::kGet;
+    ++(is_read ? world_.counts.answers : world_.counts.calls);
+    if (!is_read) world_.groups[0].called_at = std::max(world_.groups[0].called_at, deal.invoked);
+  }
+
+  World& world_;
+  mutable History history_;
+};
+
+}  // namespace
+
+std::unique_ptr<Deployment> MakeLockServers(World& world) {
+  return std::make_unique<LockServers>(world);
+}
+
+}  // namespace paxos::sim::real

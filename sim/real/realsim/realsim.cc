@@ -1,0 +1,19 @@
+// The simulator for the shipped programs: docs/internals/real-simulator.md.
+#include "sim/real/machine_deployment.h"
+#include "sim/real/realsim/ledgers.h"
+#include "sim/real/realsim/locks.h"
+#include "sim/real/run.h"
+#include "sim/tools/command_line.h"
+
+int main(int argc, char** argv) {
+  using namespace paxos::sim;
+  using namespace paxos::sim::real;
+  const WorkloadKind hosts =
+      RealKind("hosts", [](World& world) { return MakeHosts(world, DrawLedger(world.plan)); });
+  WorkloadKind services = RealKind(
+      "services", [](World& world) { return MakeServices(world, DrawLedger(world.plan)); });
+  services.percent = 20;
+  WorkloadKind locks = RealKind("locks", MakeLockServers);
+  locks.percent = 15;
+  return RunCommandLine(Workloads("realsim", {hosts, services, locks}), {argv + 1, argv + argc});
+}

@@ -1,0 +1,110 @@
+// Three lone services, as a program with a `Service` runs them.
+#include <filesystem>
+#include <thread>
+
+#include "net/service/certificates.h"
+#include "net/service/service.h"
+#include "sim/real/machine_deployment.h"
+#include "sim/real/supervisor.h"
+
+namespace paxos::sim::real {
+namespace {
+
+using service::Holder;
+using service::Service;
+
+class Services final : public MachineDeployment {
+ public:
+  Services(World& world, MachineTest<> test) : MachineDeployment(world, std::move(test), 1) {}
+
+  [[nodiscard]] std::size_t servers() const override { return 3; }
+
+  Status Prepare() const override {
+    Status issued = Issue(Holder::kUser, service::kAdminUser);
+    if (issued.ok()) issued = Issue(Holder::kUser, "user");
+    for (const Server& server : world_.servers)
+      if (issued.ok()) issued = Issue(Holder::kFounder, server.name());
+    return issued;
+  }
+
+  [[nodiscard]] int Serve(Server& server) const override {
+    std::atomic<bool> has_ended = false;
+    service::ServiceOptions options = OptionsOf(server);
+    options.on_end = [&has_ended](const Status& /*why*/) { has_ended = true; };
+    const Result<std::unique_ptr<Service>> started = Start(server, options);
+    if (!started) return ExitCodeOf(started.error());
+    Service& service = **started;
+    server.disk = Server::Disk::kInUse;
+    for (Random random = DrawsOfProcess(0); !has_ended;) {
+      // Why it has failed shows in its exit.
+      const ServerVerdict verdict = service.status().verdict;
+      if (verdict.state != ServerState::kFailed) OnVerdicts(server, {{NameOf(0), verdict}});
+      if (random.Chance(1, 4) && !world_.is_closing) Send(service, 0, random, [](bool) {});
+      std::this_thread::sleep_for(milliseconds{250});
+    }
+    return ExitCodeOf(service.Wait());
+  }
+
+  Status RunClient(std::size_t client) const override {
+    const auto made = service::Client::Make(OptionsOfUser("user"));
+    if (made) KeepAsking(client, {made->get()});
+    return made ? Status::Ok() : made.error();
+  }
+
+ private:
+  [[nodiscard]] service::ClientOptions OptionsOfUser(const std::string& user) const override {
+    service::ClientOptions options = MachineDeployment::OptionsOfUser(user);
+    options.cluster = NameOf(0);
+    return options;
+  }
+
+  Status Issue(Holder holder, const std::string& name) const {
+    if (!has_tls_) return Status::Ok();
+    return service::IssueCertificate(
+        {FolderOfCertificate("ca"), NameOf(0), holder, name, FolderOfCertificate(name)});
+  }
+
+  // A new disk is a new node, and needs a new certificate.
+  static std::string HolderOf(const Server& server) {
+    return server.name() + (server.new_disks > 0 ? std::to_string(server.new_disks) : "");
+  }
+
+  [[nodiscard]] service::ServiceOptions OptionsOf(const Server& server) const {
+    service::ServiceOptions options = DrawServiceOptions();
+    options.directory = "data";
+    options.stops_at_signals = true;
+    options.tls = FolderOfCertificate(HolderOf(server));
+    options.trusts_network = !has_tls_;
+    options.peer_listen = "0.0.0.0:7101";
+    options.client_listen = "0.0.0.0:7201";
+    options.log = LogToTrace;
+    options.forks_for_snapshots = world_.plan.chance.Of(Subject::kSwarm, 102).Chance(1, 4) &&
+                                  MakeMachine(0)->disk_state() == nullptr;
+    return options;
+  }
+
+  [[nodiscard]] Result<std::unique_ptr<Service>> Start(
+      const Server& server, const service::ServiceOptions& options) const {
+    if (server.disk == Server::Disk::kNew) {
+      if (Status issued = Issue(Holder::kJoiner, HolderOf(server)); !issued.ok()) return issued;
+      return Service::Join(options,
+                           {server.Description(), world_.Endpoints(), server.name(), NameOf(0)},
+                           MakeMachine(0));
+    }
+    if (server.disk == Server::Disk::kFirst) {
+      service::Founding founding{NameOf(0), server.name()};
+      for (const Server& each : world_.servers) founding.servers.push_back(each.Description());
+      Status made = Service::Init(options, founding);
+      if (!made.ok() && made.reason() != ErrorReason::kExists) return made;
+    }
+    return Service::Start(options, MakeMachine(0));
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Deployment> MakeServices(World& world, MachineTest<> test) {
+  return std::make_unique<Services>(world, std::move(test));
+}
+
+}  // namespace paxos::sim::real

@@ -1,0 +1,130 @@
+#include "sim/real/supervisor.h"
+
+#include <sys/wait.h>
+
+#include <csignal>
+
+#include "net/service/program/exit_code.h"
+#include "sim/real/os/guard.h"
+
+namespace paxos::sim::real {
+namespace {
+
+constexpr int kFailedStartsMax = 2;
+
+std::string WordsOnEnd(const os::Process& process) {
+  return process.name + " has " + os::HowItEnded(*process.status) + ": " + process.last_line;
+}
+
+}  // namespace
+
+int ExitCodeOf(const Status& status) {
+  if (!status.ok()) World::Say(status.ToString());
+  return status.ok() ? 0 : 1;
+}
+
+bool CheckNoCrash(World& world, const os::Process& process) {
+  const int code = WIFEXITED(*process.status) ? WEXITSTATUS(*process.status) : -1;
+  const bool has_crashed =
+      code < 0 || code == os::kUnreplacedCall || code == static_cast<int>(cli::ExitCode::kBug);
+  if (has_crashed)
+    world.Fail(code == os::kUnreplacedCall ? "UNREPLACED" : "CRASH", WordsOnEnd(process));
+  return !has_crashed;
+}
+
+Supervisor::Supervisor(World& world, const Deployment& deployment)
+    : world_(world), deployment_(deployment), random_(world.plan.chance.Of(Subject::kProgram)) {
+  for (std::size_t i = 0; i < deployment.servers(); ++i) {
+    Server& server = world.servers.emplace_back();
+    server.machine = &os::kernel().AddMachine(std::string(1, static_cast<char>('a' + i)));
+    server.starts_at = Time{DurationBetween(random_, {}, milliseconds{500})};
+  }
+  world.groups.resize(deployment.groups());
+  for (std::size_t i = 0, count = random_.Chance(1, 4) ? 3 : 2; i < count; ++i) {
+    ClientUnit& client = world.clients.emplace_back();
+    client.machine = &os::kernel().AddMachine("client" + std::to_string(i));
+    client.waits_since.resize(deployment.groups());
+  }
+}
+
+void Supervisor::Tend() {
+  for (Server& server : world_.servers) {
+    if (server.process != nullptr && server.process->status)
+      OnEnded(server, *std::exchange(server.process, nullptr));
+    if (std::exchange(server.wants_new_disk, false)) ReplaceDisk(server);
+    if (!IsDue(server)) continue;
+    server.is_stopping = server.is_ready = false;
+    server.may_end = server.disk_troubles > 0;
+    Start(server, [this, &server] { return deployment_.Serve(server); });
+  }
+  for (std::size_t i = 0; i < world_.clients.size(); ++i) {
+    ClientUnit& client = world_.clients[i];
+    if (client.process != nullptr && client.process->status) {
+      const os::Process& ended = *std::exchange(client.process, nullptr);
+      if (CheckNoCrash(world_, ended) && ended.status != 0) world_.Fail("ENDED", WordsOnEnd(ended));
+    }
+    if (!IsDue(client) || !world_.is_founded || world_.is_closing) continue;
+    std::ranges::fill(client.waits_since, std::nullopt);
+    Start(client, [this, i] { return ExitCodeOf(deployment_.RunClient(i)); });
+  }
+}
+
+bool Supervisor::IsDue(const Unit& unit) {
+  return unit.process == nullptr && unit.holds == 0 && unit.freezes == 0 &&
+         World::now() >= unit.starts_at;
+}
+
+void Supervisor::Start(Unit& unit, std::function<int()> main) {
+  World::Say(unit.name() + " starts");
+  unit.machine->is_on = true;
+  unit.process = &os::kernel().processes.Start(*unit.machine, unit.name(), std::move(main));
+}
+
+void Supervisor::OnEnded(Server& server, const os::Process& process) {
+  World::Say(server.name() + " has " + os::HowItEnded(*process.status));
+  server.is_ready = false;
+  // SIGTERM also ends a process that has no handler yet.
+  if (server.is_stopping && (process.status == 0 || process.status == SIGTERM)) return;
+  if (!CheckNoCrash(world_, process)) return;
+  server.starts_at = World::now() + DurationBetween(random_, milliseconds{100}, seconds{2});
+  if (server.is_damaged) {
+    if (++server.failed_starts >= kFailedStartsMax && server.disk != Server::Disk::kNew)
+      ReplaceDisk(server);
+  } else if (server.may_end) {
+    world_.Hit(RealMark::kEndedByDisk);
+  } else {
+    world_.Fail("ENDED", "although its disk is whole, " + WordsOnEnd(process));
+  }
+}
+
+void Supervisor::Stop(Server& server) {
+  server.is_stopping = true;
+  if (server.process != nullptr) os::kernel().processes.Signal(*server.process, SIGTERM);
+}
+
+// A process that has ended by itself is left for Tend to judge.
+void Supervisor::Kill(Unit& unit) {
+  if (unit.process == nullptr || unit.process->status) return;
+  os::kernel().processes.Signal(*std::exchange(unit.process, nullptr), SIGKILL);
+  ++world_.counts.crashes;
+}
+
+void Supervisor::PowerOff(Server& server, os::Unsynced unsynced, std::uint64_t choice) {
+  server.machine->is_on = false;
+  Kill(server);
+  if (!os::kernel().PowerOff(*server.machine, unsynced, Random(choice))) return;
+  server.may_be_in_doubt = true;
+  world_.Hit(RealMark::kTornWrite);
+}
+
+void Supervisor::ReplaceDisk(Server& server) {
+  World::Say(server.name() + " gets an empty disk");
+  PowerOff(server, os::Unsynced::kLost, 0);
+  server.machine->disk->Erase();
+  server.disk = Server::Disk::kNew;
+  ++server.new_disks;
+  server.failed_starts = 0;
+  world_.Hit(RealMark::kDiskReplaced);
+}
+
+}  // namespace paxos::sim::real

@@ -1,0 +1,40 @@
+// The service manager of all machines. It starts each server and client, starts it again when it
+// has ended, and fails the run if a process ends without a cause (tag ENDED).
+#pragma once
+
+#include "sim/real/deployment.h"
+#include "sim/real/world.h"
+
+namespace paxos::sim::real {
+
+class Supervisor {
+ public:
+  // Adds the servers and clients to `world`.
+  Supervisor(World& world, const Deployment& deployment);
+
+  // Looks at what has ended, and starts what is due.
+  void Tend();
+  // Sends SIGTERM.
+  static void Stop(Server& server);
+  // Sends SIGKILL.
+  void Kill(Unit& unit);
+  void PowerOff(Server& server, os::Unsynced unsynced, std::uint64_t choice);
+  // Kills it, and empties its disk.
+  void ReplaceDisk(Server& server);
+
+ private:
+  void OnEnded(Server& server, const os::Process& process);
+  static bool IsDue(const Unit& unit);
+  static void Start(Unit& unit, std::function<int()> main);
+
+  World& world_;
+  const Deployment& deployment_;
+  Random random_;
+};
+
+// For the `main` of a process: says what has failed, and gives the exit code 0 or 1.
+int ExitCodeOf(const Status& status);
+// Fails the run, unless the process has ended by itself and not for a bug.
+bool CheckNoCrash(World& world, const os::Process& process);
+
+}  // namespace paxos::sim::real

@@ -1,0 +1,112 @@
+// What the director and the processes of a run of real servers know in common. It is in the shared
+// heap (os/memory.h), so the functions here that allocate enter Mode::kKernel themselves.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/judges/marks.h"
+#include "sim/judges/violation.h"
+#include "sim/real/marks.h"
+#include "sim/real/os/kernel.h"
+#include "sim/real/plan.h"
+
+namespace paxos::sim::real {
+
+// A machine, and the process that a service manager keeps running on it.
+struct Unit {
+  os::Machine* machine = nullptr;
+  os::Process* process = nullptr;  // null while none runs
+  Time starts_at{};                // not before
+  int holds = 0;                   // above 0, a fault keeps it from starting
+  int freezes = 0;
+  int impairments = 0;  // faults that it is not expected to work under
+
+  [[nodiscard]] const std::string& name() const { return machine->name; }
+};
+
+struct Server : Unit {
+  // Since when a fault has kept it from voting at all.
+  std::optional<Time> out_since{};
+  int outages = 0;
+  // Its disk has refused a call, so its replicas may end, and must then start again by themselves.
+  bool may_end = false;
+  int disk_troubles = 0;
+  Time disk_troubled_at{};
+  // Its log may end in a torn record, so it votes only after it has heard all voters [N2].
+  bool may_be_in_doubt = false;
+  // Its disk has lost what no peer has. Its replicas may end, and the operator replaces them.
+  bool is_damaged = false;
+
+  bool is_stopping = false;  // it was sent SIGTERM
+  bool is_ready = false;     // all its replicas are, as it has said last
+  int failed_starts = 0;     // since it was damaged
+  bool wants_new_disk = false;
+  enum class Disk : std::uint8_t { kFirst, kInUse, kNew };
+  Disk disk = Disk::kFirst;
+  int new_disks = 0;
+
+  // "10.0.0.1:7101" and "10.0.0.1:7201".
+  [[nodiscard]] std::string PeerAddress() const;
+  [[nodiscard]] std::string ClientAddress() const;
+  // "a=10.0.0.1:7101,10.0.0.1:7201"
+  [[nodiscard]] std::string Description() const;
+};
+
+struct ClientUnit : Unit {
+  // For each group: since when it has tried without an answer.
+  std::vector<std::optional<Time>> waits_since{};
+};
+
+struct Group {
+  // When the newest call that was acknowledged had been sent.
+  Time called_at{};
+  // Since when the operator may have left it with two voters.
+  std::optional<Time> shrunk_since{};
+};
+
+struct Counts {
+  std::uint64_t leader_changes = 0;
+  std::uint64_t crashes = 0;
+  std::uint64_t calls = 0;  // that were acknowledged
+  std::uint64_t answers = 0;
+  std::uint64_t member_changes = 0;
+  std::uint64_t handovers = 0;
+  Duration frozen{};  // in which nothing has run
+};
+
+struct World {
+  explicit World(Plan with) : plan(std::move(with)) {}
+
+  [[nodiscard]] static Time now() { return os::kernel().scheduler.now(); }
+  // A line of the trace.
+  static void Say(std::string_view text);
+  // Ends the run, unless another violation has.
+  void Fail(std::string_view tag, std::string_view what);
+  void Hit(RealMark mark) { marks.Hit(static_cast<std::size_t>(mark)); }
+  // The addresses for clients of all servers, with commas.
+  [[nodiscard]] std::string Endpoints() const;
+
+  // For a client, around each request.
+  void OnAsking(std::size_t client, std::size_t group);
+  void OnAnswer(std::size_t client, std::size_t group);
+  // How long a client rests before its next request. All clients are busy or quiet together.
+  [[nodiscard]] Duration DrawRest(Random& random) const;
+
+  const Plan plan;
+  std::deque<Server> servers;
+  std::deque<ClientUnit> clients;
+  std::vector<Group> groups;
+  bool is_founded = false;
+  bool is_closing = false;  // clients are to end
+  Time disturbed_at{};      // when a fault last began or ended
+  std::optional<Violation> violation;
+  MarkSet marks;
+  Counts counts;
+};
+
+}  // namespace paxos::sim::real

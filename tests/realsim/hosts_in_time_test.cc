@@ -1,0 +1,237 @@
+// What hosts promise about time, tried on the real program. Time is virtual, so a busy machine
+// changes nothing.
+#include <algorithm>
+#include <array>
+#include <csignal>
+#include <thread>
+
+#include "net/service/admin_client.h"
+#include "net/service/groups_client.h"
+#include "net/service/host.h"
+#include "tests/realsim/scene.h"
+
+namespace paxos::sim::os::hosts_in_time_test {
+namespace {
+
+using namespace std::chrono_literals;
+
+// What is promised is said again here, so that a change in the product shows.
+constexpr Duration kBeat = 50ms;
+constexpr Duration kTimeout = 500ms;
+constexpr Duration kRest = 1s;
+constexpr Duration kSilence = 300ms;  // until pings are missed
+constexpr Duration kTransit = 60ms;   // a few messages and syncs
+
+constexpr std::size_t kHosts = 3;
+constexpr std::size_t kGroups = 4;
+constexpr const char* kServers = "10.0.0.1:7201,10.0.0.2:7201,10.0.0.3:7201";
+
+// Three hosts with journals, which have just founded their groups. A check that fails ends the
+// director, and so fails the test.
+class Fleet {
+ public:
+  explicit Fleet(Duration read_lease = {}) : read_lease_(read_lease) {
+    for (std::size_t i = 0; i < kHosts; ++i) machines[i] = &kernel().AddMachine(std::to_string(i));
+    client_ = &kernel().AddMachine("client");
+    for (std::size_t i = 0; i < kHosts; ++i) Start(i);
+    Pass(1s);
+    const std::string created = RunOn(*client_, [] {
+      const auto admin = service::AdminClient::Make({.servers = kServers, .log = nullptr});
+      return (*admin)->Create({"0", "1", "2", "3"}).has_value() ? "ok" : "failed";
+    });
+    PAXOS_CHECK("FLEET", created == "ok", created);
+    for (std::size_t group = 0; group < kGroups; ++group) StartCaller(group);
+    CommitInAll(5s);
+    Pass(3s + Duration{kernel().entropy.Below(1'000'000'000)});  // to any moment of a rest
+    leads = 0;
+  }
+
+  void Start(std::size_t host) {
+    machines[host]->is_on = true;
+    processes[host] = &kernel().processes.Start(*machines[host], "host", [this, host] {
+      const std::string address = "10.0.0." + std::to_string(host + 1);
+      service::HostOptions options{
+          .directory = "data",
+          .self = "h" + std::to_string(host) + "=" + address + ":7101," + address + ":7201",
+          .trusts_network = true,
+          .log = nullptr,
+          .groups_max = 8,
+          .write_buffers_bytes = 1,
+          .spreads_leaders = false,
+          .has_journal = true};
+      options.make_machine = [this, host](const std::string& group) {
+        return std::make_unique<Counter>(replicas[host][std::stoul(group)]);
+      };
+      options.options_of = [this, host](const std::string& group) {
+        return OptionsOf(host, group);
+      };
+      return (*service::Host::Open(options))->Wait().ok() ? 0 : 1;
+    });
+  }
+
+  // Each group is called once, and answers within `span`.
+  void CommitInAll(Duration span, std::size_t first_group = 0) {
+    for (std::size_t group = first_group; group < kGroups; ++group) ++wanted[group];
+    Await("a call is not answered", span, [&](std::size_t group) {
+      return group < first_group || answered[group] == wanted[group];
+    });
+  }
+  void AwaitFollowers(Duration span) {
+    Await("a follower lacks calls", span, [&](std::size_t group) {
+      return std::ranges::all_of(replicas,
+                                 [&](auto& of) { return of[group].calls == answered[group]; });
+    });
+  }
+  void AwaitLeadersBut(std::size_t host, Duration span) {
+    Await("no new leader", span, [&](std::size_t group) { return leader[group] != host; });
+    Pass(kTimeout);  // two candidates may have won in turn
+    leads = 0;
+    Pass(2 * kRest + kTimeout);
+    PAXOS_CHECK("FLEET", leads == 0, leads);
+  }
+  [[nodiscard]] std::uint64_t BytesInIdleSeconds() const {
+    const auto sent = [this] {
+      return kernel().network.LinkOf(*machines[leader[0]], Other()).bytes;
+    };
+    const std::uint64_t before = sent();
+    Pass(5s);
+    return sent() - before;
+  }
+  [[nodiscard]] Machine& Other() const { return *machines[(leader[0] + 1) % kHosts]; }
+
+  struct Replica {
+    int calls = 0;
+    bool hangs = false;
+  };
+  std::array<Machine*, kHosts> machines{};
+  std::array<Process*, kHosts> processes{};
+  std::array<std::array<Replica, kGroups>, kHosts> replicas{};
+  std::array<std::size_t, kGroups> leader{};
+  std::array<int, kGroups> wanted{};
+  std::array<int, kGroups> answered{};
+  std::array<std::size_t, kGroups> call_bytes{};
+  int leads = 0;  // that have begun
+
+ private:
+  struct Counter : ServiceMachine {
+    explicit Counter(Replica& of) : replica(of) { replica.calls = 0; }
+    CallOutcome Apply(const CallContext& /*context*/, std::string_view /*call*/) override {
+      while (replica.hangs) std::this_thread::sleep_for(100ms);
+      return {std::to_string(++replica.calls)};
+    }
+    [[nodiscard]] std::string Answer(std::string_view /*question*/) const override { return ""; }
+    [[nodiscard]] std::string Snapshot() const override { return std::to_string(replica.calls); }
+    Status Restore(std::string_view snapshot) override {
+      replica.calls = std::stoi(std::string(snapshot));
+      return Status::Ok();
+    }
+    Replica& replica;
+  };
+
+  service::ServiceOptions OptionsOf(std::size_t host, const std::string& group) {
+    service::ServiceOptions options{.read_lease = read_lease_};
+    options.storage.log_step_bytes = 0;
+    options.on_lead = [this, host, number = std::stoul(group)](std::optional<std::uint64_t> fence) {
+      if (!fence) return;
+      leader[number] = host;
+      ++leads;
+    };
+    return options;
+  }
+
+  void StartCaller(std::size_t group) {
+    kernel().processes.Start(*client_, "client", [this, group]() -> int {
+      const auto groups = service::GroupsClient::Make({.servers = kServers, .log = nullptr});
+      service::Client& client = **(*groups)->Of(std::to_string(group));
+      for (;; std::this_thread::sleep_for(5ms)) {
+        if (answered[group] == wanted[group]) continue;
+        const auto reply = client.Call(std::string(call_bytes[group], 'x')).get();
+        if (reply.value_or("") == std::to_string(answered[group] + 1)) ++answered[group];
+      }
+    });
+  }
+
+  template <class Holds>
+  static void Await(const char* what, Duration span, Holds holds) {
+    const Time end = TrueNow() + span;
+    for (std::size_t group = 0; group < kGroups; ++group)
+      for (; !holds(group); Pass(5ms))
+        PAXOS_CHECK("FLEET", TrueNow() < end, std::string(what), group);
+  }
+
+  const Duration read_lease_;
+  Machine* client_ = nullptr;
+};
+
+void ForSomeSeeds(const std::function<void(Fleet&)>& scene) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    SCOPED_TRACE(seed);
+    Direct([&] { return scene(*new Fleet), std::string(); }, seed);
+  }
+}
+
+TEST(HostsInTimeTest, IdleLeadersStayAndSendFarFewerHeartbeats) {
+  const auto bytes_with = [](Duration read_lease) {
+    return std::stoul(Direct([=] {
+      const Fleet& fleet = *new Fleet(read_lease);
+      const std::uint64_t bytes = fleet.BytesInIdleSeconds();
+      PAXOS_CHECK("FLEET", fleet.leads == 0);
+      return std::to_string(bytes);
+    }));
+  };
+  // A leader with read leases does not rest. The bytes include the trunks' pings.
+  EXPECT_LT(3 * bytes_with({}), 2 * bytes_with(250ms));
+}
+
+TEST(HostsInTimeTest, FollowersSoonLearnOfACommit) {
+  ForSomeSeeds([](Fleet& fleet) {
+    fleet.CommitInAll(kTransit);
+    fleet.AwaitFollowers(2 * kBeat);
+  });
+}
+
+TEST(HostsInTimeTest, AKilledLeaderIsReplacedWithinATimeOut) {
+  ForSomeSeeds([](Fleet& fleet) {
+    const std::size_t victim = fleet.leader[0];
+    kernel().processes.Signal(*fleet.processes[victim], SIGKILL);
+    fleet.AwaitLeadersBut(victim, kTimeout + kTransit);
+  });
+}
+
+TEST(HostsInTimeTest, ASilentLeaderIsReplacedOnceItsPingsAreMissed) {
+  ForSomeSeeds([](Fleet& fleet) {
+    const std::size_t victim = fleet.leader[0];
+    if (kernel().entropy.Chance(1, 2))
+      kernel().scheduler.Freeze(*fleet.processes[victim]);
+    else
+      kernel().PowerOff(*fleet.machines[victim], Unsynced::kLost, Random(1));
+    fleet.AwaitLeadersBut(victim, kSilence + kTimeout + kTransit);
+  });
+}
+
+TEST(HostsInTimeTest, BulkAndAHungMachineHoldUpNoOtherGroup) {
+  ForSomeSeeds([](Fleet& fleet) {
+    for (const Machine* from : fleet.machines)
+      for (const Machine* to : fleet.machines)
+        kernel().network.LinkOf(*from, *to).bytes_per_second = 4 << 20;
+    fleet.replicas[(fleet.leader[1] + 1) % kHosts][1].hangs = true;
+    fleet.call_bytes[0] = 120 << 10;
+    fleet.wanted[0] += 1000;
+    for (int round = 0; round < 10; ++round, Pass(4 * kBeat)) fleet.CommitInAll(2 * kTransit, 1);
+    PAXOS_CHECK("FLEET", fleet.leads == 0 && fleet.answered[0] > 20, fleet.leads,
+                fleet.answered[0]);
+  });
+}
+
+TEST(HostsInTimeTest, D1_AllHaveTheLastCallsSoonAfterAllHaveLostPower) {
+  ForSomeSeeds([](Fleet& fleet) {
+    fleet.CommitInAll(kTransit);
+    for (Machine* machine : fleet.machines) kernel().PowerOff(*machine, Unsynced::kLost, Random(1));
+    fleet.replicas = {};
+    for (std::size_t host = 0; host < kHosts; ++host) fleet.Start(host);
+    fleet.AwaitFollowers(4 * kTimeout);
+  });
+}
+
+}  // namespace
+}  // namespace paxos::sim::os::hosts_in_time_test
