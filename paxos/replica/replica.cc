@@ -810,6 +810,7 @@ void Replica::OpenSlotsDuringChange() {
   if (handover_.IsUnderWay()) return handover_.TellSuccessor(view(), outbox_);
   const Slot prefix = learner_.prefix();
   if (detail::Reconfiguration& change = leadership_->reconfiguration; change.WantsSlot()) {
+    PAXOS_CHECK("M3", change.EndOfProof() == Slot{}, change.EndOfProof());
     const Slot slot = proposer_.leading()->next_slot;
     if (proposer_.ProposeAlone(now_, prefix, change.NextCommand())) change.OnProposed(slot);
   }
