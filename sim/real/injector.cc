@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "sim/real/os/socket.h"
 
 namespace paxos::sim::real {
@@ -199,24 +201,28 @@ void Injector::ChangeClock(Server& server, const Fault& fault) {
 void Injector::ChangeLinks(Server& server, const Fault& fault) {
   os::Network& network = os::kernel().network;
   const Server& other = world_.servers[fault.Pick(0, world_.servers.size())];
-  const bool hits_all = &other == &server || fault.Pick(1, 2) == 0;
+  const std::uint64_t reach = &other == &server ? fault.Pick(1, 2) : fault.Pick(1, 3);
+  const bool hits_all = reach == 0;
+  const bool hits_one = reach == 2;
   const bool is_one_way = fault.what == FaultClass::kOneWay;
   const bool hits_output = !is_one_way || fault.Pick(2, 2) == 0;
   const bool hits_input = !is_one_way || !hits_output;
   std::vector<os::Link*> links;
   for (const os::Machine& each : os::kernel().machines) {
-    if (&each == server.machine || (!hits_all && &each != other.machine)) continue;
+    const bool is_server = std::ranges::count(world_.servers, &each, &Server::machine) > 0;
+    const bool is_hit = hits_all || (hits_one ? &each == other.machine : is_server);
+    if (&each == server.machine || !is_hit) continue;
     if (hits_output) links.push_back(&network.LinkOf(*server.machine, each));
     if (hits_input) links.push_back(&network.LinkOf(each, *server.machine));
   }
-  const std::string whom = hits_all ? "all" : other.name();
+  const std::string whom = hits_one ? other.name() : hits_all ? "all" : "the other servers";
   if (fault.what != FaultClass::kTails) {
     const char* how = !is_one_way   ? "is cut off from "
                       : hits_output ? "cannot send to "
                                     : "cannot hear ";
     Tell(server, how + whom, fault.lasts);
     for (os::Link* link : links) ++link->cuts;
-    return Impair(server, fault.lasts, hits_all ? Harm::kPutsOut : Harm::kHampers, [links] {
+    return Impair(server, fault.lasts, hits_one ? Harm::kHampers : Harm::kPutsOut, [links] {
       for (os::Link* link : links) --link->cuts;
     });
   }

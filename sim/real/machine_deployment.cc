@@ -51,9 +51,6 @@ service::ServiceOptions MachineDeployment::DrawServiceOptions() const {
   service::ServiceOptions options;
   options.machine_level = test_.level;
   options.has_standby_thread = random.Chance(3, 4);
-  options.on_lead = [this](std::optional<std::uint64_t> fence) {
-    if (fence) ++world_.counts.leader_changes;
-  };
   options.storage.free_bytes_min = 1 << 20;
   options.storage.write_buffer_bytes = LogUniform(random, 64 << 10, 1 << 20);
   options.storage.log_step_bytes = random.Below(3) * (32 << 10);

@@ -28,9 +28,10 @@ std::vector<Fault> DrawFaults(Random random, const Plan& plan) {
   std::vector<Fault> faults;
   std::uint64_t victim = 0;
   for (Time at{DurationBetween(random, {}, seconds{6})}; at < Time{plan.noise};) {
-    const Fault fault{at, kThatStrike.at(random.Below(kThatStrike.size())),
-                      random.Next() / kVictims / 2 * kVictims + victim,
-                      LogUniform(random, milliseconds{100}, seconds{12})};
+    const Fault fault{
+        at, kThatStrike.at(random.Below(kThatStrike.size())),
+        random.Next() / kVictims / 2 * kVictims + victim,
+        LogUniform(random, milliseconds{random.Chance(1, 4) ? 4000 : 100}, seconds{12})};
     const bool ends_burst = random.Chance(1, 6);
     if (ends_burst || random.Chance(1, 3)) victim = random.Below(kVictims);
     const Duration pause = ends_burst ? DurationBetween(random, seconds{1}, seconds{7})

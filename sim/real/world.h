@@ -70,7 +70,6 @@ struct Group {
 };
 
 struct Counts {
-  std::uint64_t leader_changes = 0;
   std::uint64_t crashes = 0;
   std::uint64_t calls = 0;  // that were acknowledged
   std::uint64_t answers = 0;

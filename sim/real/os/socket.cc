@@ -271,7 +271,10 @@ void Socket::Release() {
   Notify(kAllEvents);
 }
 
-void Socket::Reset() { Finish(state_ == State::kDialing ? ECONNREFUSED : ECONNRESET); }
+void Socket::Reset() {
+  if (state_ == State::kDialing) return Finish(ECONNREFUSED);
+  Finish(has_input_ended_ ? EPIPE : ECONNRESET);
+}
 
 void Socket::OnClose() {
   is_orphan_ = true;

@@ -6,6 +6,7 @@
 #include <dlfcn.h>
 
 #include <cerrno>
+#include <csignal>
 #include <ctime>
 #include <memory>
 
@@ -55,6 +56,12 @@ Number WithErrno(Number result) {
   if (result >= 0) return result;
   errno = static_cast<int>(-result);
   return -1;
+}
+
+// After a write: the kernel raises SIGPIPE with this error.
+inline long RaisingSigpipe(long result) {
+  if (result == -EPIPE) kernel().processes.Signal(CallingProcess(), SIGPIPE);
+  return result;
 }
 
 // In true time: when so much will have passed on the calling machine's clock.

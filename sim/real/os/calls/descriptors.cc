@@ -23,7 +23,7 @@ Description* StreamOf(int fd) {
 
 long WriteAny(int fd, std::string_view bytes) {
   if (Description* const stream = StreamOf(fd))
-    return Blocking(*stream, [&] { return stream->Write(bytes); });
+    return RaisingSigpipe(Blocking(*stream, [&] { return stream->Write(bytes); }));
   if (const auto* const file = DescriptionOf<OpenFile>(fd)) return WriteFile(fd, *file, bytes, -1);
   if (fd == STDOUT_FILENO || fd == STDERR_FILENO) {
     kernel().Say(CallingProcess(), bytes);

@@ -40,6 +40,13 @@ long Transfer(Socket& socket, int flags, Attempt attempt) {
   return WithErrno((flags & MSG_DONTWAIT) != 0 ? attempt() : Blocking(socket, attempt));
 }
 
+long SendBytes(Socket& socket, std::string_view bytes, int flags) {
+  return Transfer(socket, flags, [&] {
+    const long sent = socket.Write(bytes);
+    return (flags & MSG_NOSIGNAL) != 0 ? sent : RaisingSigpipe(sent);
+  });
+}
+
 }  // namespace
 
 void LinkSocketCalls() {}
@@ -102,9 +109,7 @@ int shutdown(int fd, int how) noexcept {
 
 ssize_t send(int fd, const void* bytes, size_t count, int flags) {
   PAXOS_WITH_SOCKET(send, fd, bytes, count, flags);
-  return Transfer(*socket, flags, [&] {
-    return socket->Write({static_cast<const char*>(bytes), count});
-  });
+  return SendBytes(*socket, {static_cast<const char*>(bytes), count}, flags);
 }
 
 ssize_t sendmsg(int fd, const msghdr* message, int flags) {
@@ -112,7 +117,7 @@ ssize_t sendmsg(int fd, const msghdr* message, int flags) {
   std::string bytes;
   for (const iovec& part : std::span(message->msg_iov, message->msg_iovlen))
     bytes.append(static_cast<const char*>(part.iov_base), part.iov_len);
-  return Transfer(*socket, flags, [&] { return socket->Write(bytes); });
+  return SendBytes(*socket, bytes, flags);
 }
 
 ssize_t recv(int fd, void* into, size_t count, int flags) {
