@@ -19,6 +19,10 @@ constexpr Duration kSearchPatience = std::chrono::seconds{2};
 constexpr Duration kAwayFromHomeMin = std::chrono::seconds{1};
 constexpr std::uint32_t kAwayDoublingsMax = 5;
 
+// A leader may be so far away that no connection to it is made in time. So the time to connect
+// doubles, up to four times, after more failures than an election causes.
+constexpr std::uint32_t kFailuresPerDoubling = 12;
+
 std::vector<std::string> FromARandomOne(std::vector<std::string> endpoints, Random& random) {
   PAXOS_CHECK("CLIENT", !endpoints.empty());
   const auto first = static_cast<std::ptrdiff_t>(random.Below(endpoints.size()));
@@ -104,7 +108,7 @@ bool ClientLink::HasTimedOut(Instant now) const {
 std::optional<Connect> ClientLink::Attempt(Instant now) {
   if (stage_ != Stage::kDown || now < alarm_) return std::nullopt;
   stage_ = Stage::kConnecting;
-  alarm_ = now + options_.connect_timeout;
+  alarm_ = now + BackOff(options_.connect_timeout, 1 + failures_ / kFailuresPerDoubling);
   if (!home_.empty() && now >= home_again_) hint_ = home_;
   endpoint_ = hint_.empty() ? endpoints_.TakeNext(now) : hint_;
   if (!hint_.empty() && options_.learns_endpoints) endpoints_.TakeHint(hint_);

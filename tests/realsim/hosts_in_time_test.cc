@@ -223,6 +223,21 @@ TEST(HostsInTimeTest, BulkAndAHungMachineHoldUpNoOtherGroup) {
   });
 }
 
+TEST(HostsInTimeTest, AClientReachesALeaderThatIsFarAway) {
+  EXPECT_EQ("answered", Direct([] {
+              const Fleet& fleet = *new Fleet;
+              Machine& leader = *fleet.machines[fleet.leader[0]];
+              Machine& far = kernel().AddMachine("far");
+              kernel().network.LinkOf(far, leader).extra_delay = 400ms;
+              kernel().network.LinkOf(leader, far).extra_delay = 400ms;
+              return RunOn(far, [] {
+                const auto client = service::Client::Make(
+                    {.servers = kServers, .cluster = "0", .timeout = 30s, .log = nullptr});
+                return (*client)->Ask("").get().has_value() ? "answered" : "not answered";
+              });
+            }));
+}
+
 TEST(HostsInTimeTest, D1_AllHaveTheLastCallsSoonAfterAllHaveLostPower) {
   ForSomeSeeds([](Fleet& fleet) {
     fleet.CommitInAll(kTransit);
