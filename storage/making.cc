@@ -81,7 +81,7 @@ Status ProvideWithDraftFolder(const std::string& directory, FileSystem& files) {
     return was_there ? ProvideFolder(directory, files) : was_there.error();
   const std::string name = (std::filesystem::path(directory) / "").parent_path().filename();
   const std::string hidden = DirectoryOf(directory) + "/." + name + ".new";
-  Status status = ProvideFolder(hidden, files);
+  Status status = Exists(hidden).value_or(false) ? Status::Ok() : files.CreateDirectory(hidden);
   if (status.ok()) status = ProvideFolder(hidden + "/" + kDraftFolder, files);
   if (status.ok()) status = files.Rename(hidden, directory);
   if (status.ok()) return files.SyncDirectory(DirectoryOf(directory));
