@@ -84,7 +84,8 @@ void Supervisor::OnEnded(Server& server, const os::Process& process) {
   World::Say(server.name() + " has " + os::HowItEnded(*process.status));
   server.is_ready = false;
   // SIGTERM also ends a process that has no handler yet.
-  if (server.is_stopping && (process.status == 0 || process.status == SIGTERM)) return;
+  const int status = *process.status;
+  if (server.is_stopping && (status == 0 || status == SIGTERM)) return;
   if (!CheckNoCrash(world_, process)) return;
   server.starts_at = World::now() + DurationBetween(random_, milliseconds{100}, seconds{2});
   if (server.is_damaged) {

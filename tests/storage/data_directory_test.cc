@@ -12,6 +12,8 @@
 #include <memory>
 #include <string>
 
+#include "storage/contract/batches.h"
+#include "storage/contract/event_log.h"
 #include "storage/contract/owner_loop.h"
 #include "storage/files/directory_lock.h"
 #include "tests/storage/leveldb_disk.h"
