@@ -49,7 +49,7 @@ class Deployment {
   virtual Status CheckReady() const = 0;
   // The runbook's steps for a damaged server that does not get ready.
   virtual Status Repair(Server& server) const {
-    if (server.disk != Server::Disk::kNew) server.wants_new_disk = true;
+    if (!server.was_replaced) server.wants_new_disk = true;
     return Status::Ok();
   }
   // Has the servers compare their states. A difference is told to World::Fail.

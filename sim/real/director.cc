@@ -162,7 +162,7 @@ void Director::Recover() {
   }
   AwaitOperator();
   for (Server& server : world_.servers) {
-    server.is_damaged = false;
+    server.is_damaged = server.was_replaced = false;
     server.failed_starts = 0;
     server.disk = Server::Disk::kInUse;
   }

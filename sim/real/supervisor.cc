@@ -124,6 +124,7 @@ void Supervisor::ReplaceDisk(Server& server) {
   server.machine->disk->Erase();
   server.disk = Server::Disk::kNew;
   ++server.new_disks;
+  server.was_replaced = true;
   server.failed_starts = 0;
   world_.Hit(RealMark::kDiskReplaced);
 }

@@ -42,9 +42,10 @@ struct Server : Unit {
   // Its disk has lost what no peer has. Its replicas may end, and the operator replaces them.
   bool is_damaged = false;
 
-  bool is_stopping = false;  // it was sent SIGTERM
-  bool is_ready = false;     // all its replicas are, as it has said last
-  int failed_starts = 0;     // since it was damaged
+  bool is_stopping = false;   // it was sent SIGTERM
+  bool is_ready = false;      // all its replicas are, as it has said last
+  int failed_starts = 0;      // since it was damaged
+  bool was_replaced = false;  // its disk, since it was damaged
   bool wants_new_disk = false;
   enum class Disk : std::uint8_t { kFirst, kInUse, kNew };
   Disk disk = Disk::kFirst;
