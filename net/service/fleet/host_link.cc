@@ -5,25 +5,49 @@
 
 #include "net/service/host/directory.h"
 #include "net/service/protocol.h"
+#include "net/service/shortage.h"
 #include "net/tls/wanted_cluster.h"
 
 namespace paxos::service::detail {
 
-HostLink::HostLink(std::string address, std::shared_ptr<const net::Tls> tls, Duration patience)
-    : address_(std::move(address)), tls_(std::move(tls)), patience_(patience) {}
+HostLink::HostLink(std::string address, std::shared_ptr<const net::Tls> tls, Duration patience,
+                   std::optional<MemberInfo> expected)
+    : address_(std::move(address)),
+      tls_(std::move(tls)),
+      patience_(patience),
+      expected_(std::move(expected)) {}
 
-Result<HostInfo> HostLink::Ask(const HostRequest& request) {
+Result<HostInfo> HostLink::Ask(const HostRequest& request) try {
+  if (!runtime_) runtime_.emplace();
+  if (!connection_) connection_.emplace(*runtime_, static_cast<ServerConnectionEvents&>(*this));
   answer_.reset();
-  if (!connection_.is_connected()) {
-    connection_.Open(
-        address_, {GreetingOf({.role = net::Role::kClient, .cluster = net::detail::kHostCluster}),
-                   {.connection = ClientConnectionOptions(), .tls = tls_}});
-    runtime_.RunUntil([this] { return answer_ || connection_.is_connected(); }, patience_);
+  if (!connection_->is_connected()) {
+    if (Status connected = Connect(request.group); !connected.ok()) return connected;
   }
-  if (connection_.Send(FrameType::kClientRequest, 0, request))
-    runtime_.RunUntil([this] { return answer_.has_value(); }, patience_);
+  return Exchange(request);
+} catch (const std::system_error& error) {
+  return StatusOfShortage("ask the host", error);
+}
+
+Status HostLink::Connect(const std::string& group) {
+  connection_->Open(address_,
+                    {GreetingOf({.role = net::Role::kClient, .cluster = net::detail::kHostCluster}),
+                     {.connection = ClientConnectionOptions(), .tls = tls_}});
+  runtime_->RunUntil([this] { return answer_ || connection_->is_connected(); }, patience_);
+  if (!expected_) return Status::Ok();
+  const Result<HostInfo> found = Exchange({group});
+  answer_.reset();
+  if (found && found->self == *expected_) return Status::Ok();
+  connection_->Close();
+  if (!found) return found.error();
+  return {ErrorCode::kUnavailable, "another host, " + found->self.name + ", is at " + address_};
+}
+
+Result<HostInfo> HostLink::Exchange(const HostRequest& request) {
+  if (connection_->Send(FrameType::kClientRequest, 0, request))
+    runtime_->RunUntil([this] { return answer_.has_value(); }, patience_);
   if (answer_) return *std::move(answer_);
-  connection_.Close();
+  connection_->Close();
   return Status(ErrorCode::kUnavailable, "timed out");
 }
 

@@ -13,15 +13,20 @@ namespace paxos::service::detail {
 
 class HostLink final : private net::detail::ServerConnectionEvents {
  public:
-  // `tls` is null, or is for kHostCluster.
-  HostLink(std::string address, std::shared_ptr<const net::Tls> tls, Duration patience);
+  // `tls` is null, or is for kHostCluster. An address may pass to another machine at any time, so
+  // each new connection must first show that it has reached `expected`, if that is given.
+  HostLink(std::string address, std::shared_ptr<const net::Tls> tls, Duration patience,
+           std::optional<MemberInfo> expected = std::nullopt);
 
-  // Connects if need be. kUnavailable: no answer came.
+  // Connects if need be. kUnavailable: no answer came, or another host is at the address.
   Result<HostInfo> Ask(const HostRequest& request);
   // All pages. kForeign: the server there is no host, or one that does not know the protocol.
   Result<HostInfo> Describe();
 
  private:
+  Status Connect(const std::string& group);
+  Result<HostInfo> Exchange(const HostRequest& request);
+
   Status OnConnected(net::Connection& connection, const net::Hello& theirs) override;
   void OnNotConnected(const Status& why) override;
   Status OnFrame(const Frame& frame) override;
@@ -30,8 +35,9 @@ class HostLink final : private net::detail::ServerConnectionEvents {
   const std::string address_;
   const std::shared_ptr<const net::Tls> tls_;
   const Duration patience_;
-  net::Runtime runtime_;
-  net::detail::ServerConnection connection_{runtime_, *this};
+  const std::optional<MemberInfo> expected_;
+  std::optional<net::Runtime> runtime_;  // from the first request on, like the next
+  std::optional<net::detail::ServerConnection> connection_;
   std::optional<Result<HostInfo>> answer_;
 };
 

@@ -29,7 +29,7 @@ class Surveyor {
   [[nodiscard]] Result<ClientOptions> OptionsOf(const Survey& survey,
                                                 const std::string& group) const;
   [[nodiscard]] std::unique_ptr<HostLink> LinkTo(const HostInfo& host) const {
-    return std::make_unique<HostLink>(host.address, tls_, 3 * patience());
+    return std::make_unique<HostLink>(host.address, tls_, 3 * patience(), host.self);
   }
   [[nodiscard]] Result<NodeStatus> StatusAt(const std::string& group,
                                             const std::string& address) const;

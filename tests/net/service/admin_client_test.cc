@@ -257,5 +257,17 @@ TEST_F(AdminClientTest, C4_ADifferingVoterIsNotStoppedWhileTheMajorityNeedsIt) {
   EXPECT_EQ(MessageOf(Admin()->Repair("c")), "no error");
 }
 
+TEST_F(AdminClientTest, AHostTakesNoOrderThatIsMeantForAnotherAtItsAddress) {
+  Create({"one"}, "ab");
+  HostOf('c');
+  const MemberInfo meant = Tell('b', {})->self;
+  const detail::JoinReplica order{ClientAddress('a'), "b"};
+  EXPECT_TRUE(
+      Says(MessageOf(
+               detail::HostLink(ClientAddress('c'), nullptr, kPatience, meant).Ask({"one", order})),
+           "another host, c, is at"));
+  EXPECT_TRUE(HostOf('c').verdicts().empty());
+}
+
 }  // namespace
 }  // namespace paxos::service::admin_client_test

@@ -1,0 +1,16 @@
+// An event loop or a thread throws if the process has no descriptor or thread left for it. The
+// functions of a service that return errors return this one too.
+#pragma once
+
+#include <string>
+#include <system_error>
+
+#include "paxos/result.h"
+
+namespace paxos::service::detail {
+
+inline Status StatusOfShortage(const std::string& step, const std::system_error& error) {
+  return {ErrorCode::kOverloaded, step + ": " + error.what()};
+}
+
+}  // namespace paxos::service::detail
