@@ -8,6 +8,7 @@
 #include "net/loop.h"
 #include "net/service/client/inquiries.h"
 #include "net/service/client/read_route.h"
+#include "net/service/shortage.h"
 
 namespace paxos::service {
 
@@ -183,10 +184,12 @@ class Client::Running : public std::enable_shared_from_this<Running> {
   std::size_t open_bytes_ = 0;
 };
 
-Result<std::unique_ptr<Client>> Client::Make(const ClientOptions& options) {
+Result<std::unique_ptr<Client>> Client::Make(const ClientOptions& options) try {
   std::unique_ptr<Client> client(new Client);
   if (Status opened = client->Open(options, ClusterId{}); !opened.ok()) return opened;
   return client;
+} catch (const std::system_error& error) {
+  return detail::StatusOfShortage("start the client", error);
 }
 
 Client::Client() : running_(std::make_shared<Running>()) {}

@@ -10,6 +10,7 @@
 #include "net/service/host/directory.h"
 #include "net/service/host/threads.h"
 #include "net/service/names.h"
+#include "net/service/shortage.h"
 
 namespace paxos::service {
 namespace {
@@ -51,7 +52,7 @@ Result<std::unique_ptr<GroupsClient>> GroupsClient::Make(const ClientOptions& op
   state->options.shared->NoteHosts(*hosts);
   return std::unique_ptr<GroupsClient>(new GroupsClient(std::move(state)));
 } catch (const std::system_error& error) {
-  return Status(ErrorCode::kOverloaded, std::string("start the client: ") + error.what());
+  return detail::StatusOfShortage("start the client", error);
 }
 
 GroupsClient::GroupsClient(std::unique_ptr<State> state) : state_(std::move(state)) {}

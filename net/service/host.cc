@@ -17,6 +17,7 @@
 #include "net/service/host/spread.h"
 #include "net/service/names.h"
 #include "net/service/server/protection.h"
+#include "net/service/shortage.h"
 #include "paxos/health.h"
 #include "storage/files/table_files.h"
 
@@ -208,7 +209,7 @@ Result<std::unique_ptr<Host>> Host::Open(const HostOptions& options) {
     if (Status opened = running->Open(); !opened.ok()) return opened;
     return std::unique_ptr<Host>(new Host(std::move(running)));
   } catch (const std::system_error& error) {
-    return Status(ErrorCode::kOverloaded, std::string("start the host: ") + error.what());
+    return detail::StatusOfShortage("start the host", error);
   }
 }
 

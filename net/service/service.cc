@@ -9,6 +9,7 @@
 #include "net/service/admin.h"
 #include "net/service/server/admission.h"
 #include "net/service/server/running_server.h"
+#include "net/service/shortage.h"
 #include "net/tls/early_certificate.h"
 
 namespace paxos::service {
@@ -91,7 +92,7 @@ Result<std::unique_ptr<Service>> Service::Join(const ServiceOptions& options,
 }
 
 Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options, const Setup& setup,
-                                                std::unique_ptr<ServiceMachine> machine) {
+                                                std::unique_ptr<ServiceMachine> machine) try {
   if (machine == nullptr) return Status(ErrorCode::kInvalidArgument, "the state machine is null");
   std::unique_ptr<Service> service(new Service);
   service->server_ = std::make_unique<detail::RunningServer>(*machine, options);
@@ -114,6 +115,8 @@ Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options, c
         if (tell) tell(why);
       });
   return service;
+} catch (const std::system_error& error) {
+  return detail::StatusOfShortage("start the server", error);
 }
 
 Status Service::BecomeMember(const Setup& setup, const Log& log) {

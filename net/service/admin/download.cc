@@ -13,6 +13,7 @@
 #include "net/address.h"
 #include "net/server_walk.h"
 #include "net/service/admin/backup_link.h"
+#include "net/service/shortage.h"
 #include "paxos/session/backups.h"
 #include "storage/files/file_system.h"
 #include "storage/snapshots/snapshot_file.h"
@@ -48,7 +49,7 @@ Result<SnapshotInfo> Download(BackupLink& link, SnapshotWriter& file, const Back
 }
 
 // From the first server that gives it.
-Result<SnapshotInfo> DownloadFromAny(const BackupSource& source, const BackupTarget& target) {
+Result<SnapshotInfo> DownloadFromAny(const BackupSource& source, const BackupTarget& target) try {
   net::detail::ServerWalk walk(source.endpoints);
   bool is_refused = false;
   while (const std::optional<std::string> endpoint = walk.Next()) {
@@ -63,6 +64,8 @@ Result<SnapshotInfo> DownloadFromAny(const BackupSource& source, const BackupTar
     if (!target.can_begin_anew()) break;
   }
   return Status(is_refused ? ErrorCode::kNotPermitted : ErrorCode::kUnavailable, walk.troubles());
+} catch (const std::system_error& error) {
+  return StatusOfShortage("ask the cluster", error);
 }
 
 // Two backups to the same name take turns, or they would write into each other. With a file for

@@ -6,6 +6,7 @@
 #include "net/runtime.h"
 #include "net/service/admin/scratch_copy.h"
 #include "net/service/host/host_journal.h"
+#include "net/service/shortage.h"
 #include "paxos/node.h"
 #include "storage/data_directory.h"
 
@@ -184,13 +185,15 @@ Result<StoredState> ReadStoredState(const StoredDisk& disk, Reading reading,
 
 Status StoreFirstState(const std::string& directory, const storage::Identity& identity,
                        const SnapshotInfo& snapshot, StateSource state,
-                       const storage::StorageOptions& options) {
+                       const storage::StorageOptions& options) try {
   net::Runtime runtime;
   auto disk = storage::OpenStorage(
       directory, identity.cluster, identity.node, GroupId{}, options,
       [&runtime](std::function<void()> function) { runtime.Post(std::move(function)); });
   if (!disk.has_value()) return disk.error();
   return Installer(runtime).Install(**disk, snapshot, state).Annotate(directory);
+} catch (const std::system_error& error) {
+  return StatusOfShortage("store the state", error);
 }
 
 }  // namespace paxos::service::detail

@@ -7,6 +7,7 @@
 #include "net/clock.h"
 #include "net/server_walk.h"
 #include "net/service/admin/backup_link.h"
+#include "net/service/shortage.h"
 
 namespace paxos::service::detail {
 namespace {
@@ -17,7 +18,8 @@ using paxos::detail::ComparisonRequest;
 constexpr std::chrono::milliseconds kBetweenPolls{50};
 
 // Until the comparison is over, or this server turns out not to lead.
-Result<ComparisonAnswer> AwaitComparison(const std::string& endpoint, const BackupSource& source) {
+Result<ComparisonAnswer> AwaitComparison(const std::string& endpoint,
+                                         const BackupSource& source) try {
   BackupLink link(endpoint, source);
   const Instant began = net::Now();
   Instant last_work = began;
@@ -38,6 +40,8 @@ Result<ComparisonAnswer> AwaitComparison(const std::string& endpoint, const Back
     if (seen.slot >= request.since && (is_late || !seen.Has(Likeness::kBehind))) return answer;
     if (is_late) return Status(ErrorCode::kUnavailable, "it leads, but gets no entry chosen");
   }
+} catch (const std::system_error& error) {
+  return StatusOfShortage("ask the cluster", error);
 }
 
 // Asks each server once, and the leaders that they name.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/node_loop.h"
+#include "net/service/shortage.h"
 #include "paxos/health.h"
 
 namespace paxos::service {
@@ -17,7 +18,7 @@ Result<T> Decoded(const Result<std::string>& answer) {
 }
 
 template <class Outcome, class Ask>
-Outcome AskAndWait(const ClientOptions& options, const Ask& ask) {
+Outcome AskAndWait(const ClientOptions& options, const Ask& ask) try {
   net::Runtime runtime;
   const auto caller = Caller::Make(runtime, options);
   if (!caller) return caller.error();
@@ -30,6 +31,8 @@ Outcome AskAndWait(const ClientOptions& options, const Ask& ask) {
   });
   runtime.Run();
   return outcome;
+} catch (const std::system_error& error) {
+  return service::detail::StatusOfShortage("ask the cluster", error);
 }
 
 void AskOlderServerForStatus(Caller& caller, Callback<NodeStatus> on_end) {
