@@ -248,7 +248,7 @@ Status SupervisedGroup::DropService() {
   lock.unlock();
   if (ended_ != nullptr && !StopsInTime(*ended_))
     return {ErrorCode::kUnavailable,
-            "its server does not end: see whether its state machine hangs"};
+            "its server does not end: see whether its state machine or its disk hangs"};
   if (ended_.use_count() > 1)
     return {ErrorCode::kUnavailable, "the program still holds what Host::ServiceOf has returned"};
   ended_.reset();
@@ -290,7 +290,14 @@ Status SupervisedGroup::Obey(const SetReplicaAside& order) {
       return {ErrorCode::kConflict, machine.error().message()};
   }
   Status status = SetAside();
-  if (!status.ok()) StartLater(status);
+  if (status.ok()) return status;
+  if (order.is_member) {
+    StartLater(status);
+  } else {
+    ++life_;
+    launcher_.Note(name_, paxos::detail::VerdictOfRemoval());
+    Later(kRestartPauseMin, &SupervisedGroup::SetAsideOrTryLater);
+  }
   return status;
 }
 
