@@ -136,7 +136,10 @@ Status NoteDoubt(LevelDbStorage::Parts* parts) {
       was_noted ? detail::EndsInBadRecord(DatabasePath(parts->directory)) : was_noted;
   if (!is_bad) return is_bad.error();
   parts->is_in_doubt = *was_noted || *is_bad;
-  return *is_bad ? detail::CreateMark(*parts->files, path) : Status::Ok();
+  if (!*is_bad) return Status::Ok();
+  // A note that is there may say more than a new one would.
+  return *was_noted ? parts->files->SyncDirectory(parts->directory)
+                    : detail::CreateMark(*parts->files, path);
 }
 
 // [N2] A directory that names a share of a journal did not stop cleanly, and a replay erases that

@@ -53,20 +53,21 @@ Witness::~Witness() {
 void Witness::Follow(Node& node, const std::map<NodeId, std::uint32_t>& serials, Instant now) {
   const Configurations& log = node.replica().configurations();
   for (const NodeId peer : log.everyone().voters()) {
-    if (peer == node.replica().options().self) continue;
+    if (peer == node.replica().options().self || log.WasRemoved(peer)) continue;
     CompareDurable(node, peer);
     const auto serial = serials.find(peer);
     if (serial != serials.end() && seen_.serials.insert(*serial).second)
       has_news_ = is_urgent_ = true;
   }
+  // [H1] A node that still names a peer counts on it to heal.
+  const auto is_removed = [&](const auto& each) { return log.WasRemoved(each.first); };
+  if (std::erase_if(seen_.durable, is_removed) + std::erase_if(seen_.serials, is_removed) > 0)
+    has_news_ = is_urgent_ = true;
   if (write_.valid() && write_.wait_for(std::chrono::seconds{0}) == std::future_status::ready)
     EndWrite(write_.get(), now);
   if (!has_news_ || write_.valid() || now < next_write_) return;
   if (!is_urgent_ && now < next_lazy_write_) return;
   next_lazy_write_ = now + kBetweenWitnessWrites;
-  const auto is_removed = [&](const auto& each) { return log.WasRemoved(each.first); };
-  std::erase_if(seen_.durable, is_removed);
-  std::erase_if(seen_.serials, is_removed);
   BeginWrite();
 }
 

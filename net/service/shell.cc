@@ -131,8 +131,10 @@ Status Shell::CheckCanHeal() const {
 }
 
 // [N2] A sole voter would end its doubt at once, and go on without calls that it has acknowledged.
+// A node knows who votes only when it has healed.
 Status Shell::CheckCanRecover() const {
   const Replica& replica = sessions_->node().replica();
+  if (!replica.IsInDoubt() || replica.IsHealing()) return Status::Ok();
   const auto is_other_voter = [&](const MemberInfo& member) {
     return member.role == MemberRole::kVoter && member.node != replica.options().self;
   };
@@ -179,6 +181,8 @@ Instant Shell::OnTurn(Instant now) {
   hangs_.Begin(kNextTurn);
   FollowWitness(now);
   const Node& node = sessions_->node();
+  if (const Status can = node.failed() ? Status::Ok() : CheckCanRecover(); !can.ok())
+    End(Ending::kFailed, can);
   if (!node.failed() && node.replica().IsCutOffByFork() && now >= next_look_for_fork_) {
     next_look_for_fork_ = now + kBetweenLooksForFork;
     fork_note_.Follow(status());

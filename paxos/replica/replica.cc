@@ -436,7 +436,9 @@ bool Replica::TakeInDoubt(NodeId from, const Message& message) {
 }
 
 void Replica::DropDoubtIfNeedless() {
-  if (!IsHealing() && proposer_.IsIdle() && doubt_->IsNeedless(view())) doubt_.reset();
+  if (IsHealing() || !proposer_.IsIdle() || !doubt_->IsNeedless(view())) return;
+  doubt_.reset();
+  fetcher_.Stop();
 }
 
 // The lost record may have been the promise of the leader's ballot. A leader that rests would take

@@ -10,7 +10,9 @@
 #include "net/service/names.h"
 #include "net/service/server/setup.h"
 #include "storage/data_directory.h"
+#include "storage/files/file_system.h"
 #include "storage/journal/replay.h"
+#include "storage/seal.h"
 #include "storage/witness.h"
 
 namespace paxos::service::detail {
@@ -155,10 +157,15 @@ Status HostJournal::ReplayFrom(JournalShares& shares, const std::string& group) 
 
 namespace {
 
-bool HasNeverHadPeers(const std::string& directory, const JournalShare& share) {
+// It has never had a peer, or all its peers were removed.
+bool IsAlone(const std::string& directory, const JournalShare& share) {
+  const std::string name = "witnessed";
+  const Result<std::string> sealed =
+      share.files.contains(name) ? share.files.at(name) : storage::ReadFile(directory + "/" + name);
+  const auto seen = sealed ? storage::Unseal<storage::Witnessed>(name, *sealed) : sealed.error();
+  if (seen) return seen->durable.empty() && seen->serials.empty();
   const Result<Setup> setup = ReadSetup(directory);
-  return setup && setup->others.empty() && !share.files.contains("witnessed") &&
-         storage::ReadWitnessed(directory).durable.empty();
+  return setup && setup->others.empty();
 }
 
 }  // namespace
@@ -172,7 +179,7 @@ Result<PersistSeq> HostJournal::OpenOnce(const std::string& group,
   options.storage.journal_share = share;
   options.storage.heals = true;
   // Going on past a gap drops entries that only a peer can give back, and that Salvage could save.
-  const bool is_alone = share != nullptr && HasNeverHadPeers(directory_.PathOf(group), *share);
+  const bool is_alone = share != nullptr && IsAlone(directory_.PathOf(group), *share);
   options.storage.refuses_journal_gaps = is_alone;
   const auto disk =
       storage::OpenStorage(directory_.PathOf(group), identity.cluster, identity.node, GroupId{},

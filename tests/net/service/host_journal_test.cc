@@ -169,6 +169,34 @@ TEST_F(HostJournalTest, N2_ASoleVoterDoesNotGoOnWithoutAVoteThatItHasLost) {
   EXPECT_TRUE(Says(MessageOf(SalvageTo("after", false)), "missing"));
 }
 
+TEST_F(HostJournalTest, H1_AReplicaWhosePeersWereRemovedKeepsWhatSalvageCanSave) {
+  other_ = [](std::string_view) { return "done"; };
+  EXPECT_EQ(StartAndAdd("two"), "4");
+  FoundGroup("three", "ab");
+  ASSERT_EQ(Add('a', "three"), "1");
+  const NodeId peer = At('b', "three").status().node;
+  ASSERT_TRUE(Eventually([&] { return At('a', "three").ChangeMembers(RemoveMember{peer}).get(); }));
+  ASSERT_TRUE(Eventually([&] { return At('a', "three").status().health.peers.empty(); }));
+  LoseAVoteOf("three", 3);
+  EXPECT_TRUE(Says(StartAndAdd("three"), "or Salvage"));
+  EXPECT_NE(storage::ReadIdentity(host_ / "groups/three")->journal_share, 0U);
+}
+
+TEST_F(HostJournalTest, N2_ASoleVoterThatItsReadReplicaHasHealedStillLacksItsVotes) {
+  other_ = [](std::string_view) { return "done"; };
+  EXPECT_EQ(StartAndAdd("two"), "4");
+  ASSERT_EQ(StartGroup('a', "one"), Status::Ok());
+  ASSERT_EQ(Keep('b', "one",
+                 HostOf('b').Join("one", {.servers = ClientAddress('a'), .is_read_replica = true},
+                                  std::make_unique<Tally>(other_), options_)),
+            Status::Ok());
+  LoseAVoteOf("one", 0);
+  ASSERT_EQ(StartGroup('b', "one"), Status::Ok());
+  const Status started = StartGroup('a', "one");
+  EXPECT_TRUE(
+      Says((started.ok() ? At('a', "one").Wait() : started).message(), "no other server votes"));
+}
+
 TEST_F(HostJournalTest, D2_AFailedJournalEndsTheHostAndLosesNothing) {
   EXPECT_EQ(StartAndAdd("one"), "4");
   other_ = [](std::string_view) { return "done"; };

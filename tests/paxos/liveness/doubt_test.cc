@@ -167,6 +167,17 @@ class UncleanStopTest : public DoubtTest {
     replica_.emplace(options_, DurableState{.promised = B(1, 1), .was_interrupted = true}, now_);
   }
 
+  // Its log ends at slot 7, and it has waited for a leader in vain.
+  void RestartWith(const std::vector<Configuration>& configurations) {
+    ReplicaOptions options = options_;
+    options.levels.core = kCoreLevel;
+    DurableState disk{.was_interrupted = true};
+    disk.chosen_prefix = disk.forgotten = disk.snapshot.mark = S(7);
+    disk.snapshot.members.configurations = configurations;
+    replica_.emplace(options, disk, now_);
+    Wait(options.election_timeout_max);
+  }
+
   // n3 answers each question, and `also` happens as often. Returns how long that went on.
   template <class Also>
   Duration TimeUntilItPrepares(const Also& also) {
@@ -244,6 +255,29 @@ TEST_F(UncleanStopTest, N2_AClusterOfOneOrTwoDoesNotWait) {
     Campaign();
     EXPECT_TRUE(Sent<Prepare>(n2));
   }
+}
+
+TEST_F(UncleanStopTest, N2_TwoVotersRecoverIfTheyMayHavePromotedAReadReplica) {
+  Configuration members{.version = 1, .from = S(1), .members = {{n1}, {n2}, {n3}}};
+  members.members[2].role = MemberRole::kReadReplica;
+  RestartWith({members});
+  EXPECT_TRUE(replica_->IsRecovering());
+  Hear(n1, PreVoteReply{Last<PreVote>().ballot, B(1, 1)});
+  Wait(options_.election_timeout_max);
+  Hear(n1, PreVoteReply{Last<PreVote>().ballot, B(1, 1)});
+  Hear(n1, Promise{.ballot = Last<Prepare>().ballot});
+  EXPECT_FALSE(replica_->IsRecovering());
+}
+
+TEST_F(UncleanStopTest, N2_StopsFetchingWhenItsDoubtTurnsOutNeedless) {
+  Configuration before{.version = 1, .from = S(1), .members = {{n1}, {n2}}};
+  before.members[1].role = MemberRole::kLearner;
+  RestartWith({before, {.version = 2, .from = S(9), .members = {{n1}, {n2}}}});
+  ASSERT_TRUE(Sent<FetchChosen>(n1));
+  Hear(n1, ChosenRange{{{S(8), entry_}}});
+  for (int i = 0; i < 4; ++i) Wait(options_.election_timeout_max);
+  EXPECT_FALSE(replica_->IsRecovering());
+  EXPECT_FALSE(Sent<FetchChosen>(n1));
 }
 
 }  // namespace paxos::values::doubt_test
