@@ -101,7 +101,8 @@ class CommandLine {
   void AddRun() {
     CLI::App& run = *app_.add_subcommand("run", "one seed");
     run.add_option("--seed", recipe_.seed, "the seed")->required();
-    run.add_flag("--verbose,-v", outputs_.is_verbose, "print every event");
+    run.add_flag("--verbose,-v", outputs_.is_verbose,
+                 workloads_.HaveOwnWorld() ? "print faults and logs" : "print every event");
     if (!workloads_.HaveOwnWorld())
       run.add_option("--record", outputs_.recording, "write every event to this file");
     run.add_option("--history", outputs_.history,
@@ -118,7 +119,9 @@ class CommandLine {
 
   void AddFuzz() {
     CLI::App& fuzz = *app_.add_subcommand("fuzz", "many seeds");
-    fuzz.add_option("--seeds", fuzz_.seeds, "how many")->capture_default_str();
+    fuzz.add_option("--seeds", fuzz_.seeds, "how many")
+        ->check(CLI::PositiveNumber)
+        ->capture_default_str();
     fuzz.add_option("--first,--start", fuzz_.first, "the first one")->capture_default_str();
     AddJobs(fuzz, fuzz_.jobs);
     CLI::Option* out =
@@ -168,7 +171,10 @@ class CommandLine {
   // A seed, or a file that holds one and more.
   void AddSubject(CLI::App& command) {
     CLI::Option* file = command.add_option("FILE", file_, "a recording or a case");
-    command.add_option("--seed", recipe_.seed, "the seed")->excludes(file);
+    CLI::Option* seed = command.add_option("--seed", recipe_.seed, "the seed")->excludes(file);
+    command.parse_complete_callback([file, seed] {
+      if (file->empty() && seed->empty()) throw CLI::RequiredError("--seed or FILE");
+    });
     AddRecipe(command);
   }
 
@@ -187,7 +193,9 @@ class CommandLine {
     shrink.add_option("--seed", recipe_.seed, "the seed")->required();
     shrink.add_option(
         "--out", out_,
-        "write NAME.case, NAME.recording, and NAME.txt if it can be told as a scenario");
+        workloads_.HaveOwnWorld()
+            ? "write NAME.case, with the log of its run"
+            : "write NAME.case, NAME.recording, and NAME.txt if it can be told as a scenario");
     shrink.add_option("--time-limit", time_limit_,
                       "seconds, and up to 20 more for the scenario; 0: 60");
     AddRecipe(shrink);

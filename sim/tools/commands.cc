@@ -28,7 +28,8 @@ void PrintProgress(std::size_t faults, std::uint64_t runs) {
 void PrintShrunk(const Shrunk& shrunk, std::chrono::duration<double> took) {
   std::fputs(CaseText(shrunk.recipe, {FailureLine(shrunk.result)}).c_str(), stdout);
   fmt::print("{} faults of {} are left{}; {} runs, {:.1f} s\n", shrunk.recipe.faults->size(),
-             shrunk.faults_before, shrunk.is_minimal ? ", and the failure needs each" : "",
+             shrunk.faults_before,
+             shrunk.is_minimal ? ", and the failure needs each" : " at the end of --time-limit",
              shrunk.runs, took.count());
 }
 
