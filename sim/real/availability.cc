@@ -14,6 +14,15 @@ constexpr Duration kSettles = seconds{2};
 
 bool IsImpaired(const Server& server) { return server.impairments > 0 || server.is_damaged; }
 
+std::string LastLinesOf(const World& world) {
+  std::string lines;
+  for (const Server& each : world.servers) {
+    if (each.process != nullptr)
+      lines += "\n    " + each.name() + " said last: " + each.process->last_line;
+  }
+  return lines;
+}
+
 }  // namespace
 
 void Availability::Check() {
@@ -39,14 +48,20 @@ bool Availability::MustServe(const Group& group) const {
 
 void Availability::CheckClient(const ClientUnit& client) {
   for (std::size_t i = 0; i < world_.groups.size(); ++i) {
-    if (!client.waits_since[i] || !MustServe(world_.groups[i])) continue;
-    const Duration waited = World::now() - std::max(*client.waits_since[i], world_.disturbed_at);
+    const Group& group = world_.groups[i];
+    if (!MustServe(group)) continue;
+    is_overdue_ = is_overdue_ || group.called_at < group.shrunk_at;
+    const Waits& waits = client.waits_since[i];
+    if (!waits.Longest()) continue;
+    const Duration waited = World::now() - std::max(*waits.Longest(), world_.disturbed_at);
     is_overdue_ = is_overdue_ || waited > kOverdue;
     if (waited <= kAnswerMax) continue;
     world_.Fail("NO-SERVICE",
-                fmt::format("{} has had no answer from group {} for {} s, although a majority is "
-                            "whole and can connect",
-                            client.name(), i, kAnswerMax / seconds{1}));
+                fmt::format("{}{} has had no answer to its {} for {} s, although a majority is "
+                            "whole and can connect{}",
+                            world_.InGroup(i), client.name(),
+                            waits.Longest() == waits.call ? "calls" : "questions",
+                            kAnswerMax / seconds{1}, LastLinesOf(world_)));
   }
 }
 
@@ -56,8 +71,9 @@ void Availability::FollowCalm() {
   if (!std::ranges::all_of(world_.servers, is_calm)) calm_since_ = settles_ = now;
   for (Server& server : world_.servers) {
     if (now >= calm_since_ + kEndsDoubt) server.may_be_in_doubt = false;
-    if (server.is_ready && server.disk_troubles == 0 && now >= server.disk_troubled_at + kEndsDoubt)
-      server.may_end = false;
+    // A server that is held up shows late that its disk has failed.
+    if (server.impairments > 0) server.disk_troubled_at = now;
+    if (server.is_ready && now >= server.disk_troubled_at + kEndsDoubt) server.may_end = false;
   }
   const auto has_gone_on = [&](const Group& each) { return each.called_at > settles_ + kSettles; };
   if (std::ranges::all_of(world_.groups, has_gone_on))

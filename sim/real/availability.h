@@ -1,6 +1,6 @@
-// The judge of progress: while a majority is whole and can connect, each client gets an answer from
-// each group within kAnswerMax (tag NO-SERVICE). It goes by the faults that were injected and by
-// what clients see, and never by what a server says of itself.
+// The judge of progress: while a majority is whole and can connect, each group answers a call and a
+// question of each client within kAnswerMax (tag NO-SERVICE). It goes by the faults that were
+// injected and by what clients see, and never by what a server says of itself.
 //
 // Each fault impairs one server, and a group has three voters. So a majority is left while at most
 // one server is impaired. The time counts from when a fault last began or ended.
@@ -19,8 +19,9 @@ class Availability {
 
   // Several times a second.
   void Check();
-  // A client has waited for seconds, although it should be answered. The director then lets no
-  // fault begin or end, so that an outage shows, however short the faults were drawn.
+  // A client has waited for seconds, although it should be answered, or a group has taken no call
+  // since it lost a voter. The director then lets no fault begin or end, so that an outage shows,
+  // however short the faults were drawn.
   [[nodiscard]] bool IsOverdue() const { return is_overdue_; }
   // What a server had written before this time is chosen, and all voters have it.
   [[nodiscard]] Time settled_until() const { return settled_until_; }

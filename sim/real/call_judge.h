@@ -9,6 +9,7 @@
 //   STALE     No state between a question and its answer gives that answer, or only a state that is
 //             older than one that an earlier question has seen.
 //   CHECK     MachineTest::check finds a rule broken.
+//   THROWS    The machine throws at a command.
 //
 // A call is applied after it was sent and before it is acknowledged, and the log only grows. So the
 // order of the log is an order in time, and these rules make the history linearizable.
@@ -20,6 +21,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/machine/machine.h"
@@ -30,8 +32,10 @@ namespace paxos::sim::real {
 // A call of one function of a state machine, as part of a command.
 struct Input {
   std::uint64_t hash = 0;  // of the function and its arguments
-  // Gives a hash of what the function returns.
-  std::function<std::uint64_t(SessionStateMachine&)> give{};
+  std::function<CallOutcome(SessionStateMachine&)> give{};
+  // Of Apply and OnCancel: the call that they are about.
+  std::optional<std::pair<SessionId, std::uint64_t>> call{};
+  std::optional<std::uint64_t> request{};  // of Apply: what OnSent has returned
 };
 
 // It is in the shared heap. Its functions enter Mode::kKernel themselves.
@@ -50,8 +54,8 @@ class CallJudge {
   // ---- of copies of the state machine
   // Before the copy gets the `number`-th input of that command.
   void OnInput(const ApplyContext& command, std::size_t number, const Input& input);
-  void OnOutput(CommandIndex index, std::size_t number, std::uint64_t hash);
-  void OnApplied(Id call, CommandIndex index, const std::optional<std::string>& reply);
+  void OnOutput(CommandIndex index, std::size_t number, const CallOutcome& outcome);
+  void OnThrown(CommandIndex index, std::size_t number, const std::string& exception);
 
   // At the end: gives the whole log to a new machine from `make`, and asks it each question.
   void Replay(const std::function<std::unique_ptr<ServiceMachine>()>& make) const;
@@ -63,14 +67,16 @@ class CallJudge {
     Time sent{};
     std::optional<Time> answered{};
     std::optional<std::string> told{};  // of a call: what the machine has replied
-    // Of a call: where it was applied. Of a question: the first and the last state that it may see.
+    // Of a call: where it was applied, and where it got its reply. Of a question: the first and the
+    // last state that it may see.
     CommandIndex first{};
     CommandIndex last{};
     bool is_refused = false;
   };
   struct Step {
     Input input{};
-    std::optional<std::uint64_t> output{};
+    std::optional<CallOutcome> output{};
+    std::string server{};  // that gave it first
   };
   struct LoggedCommand {
     Levels levels{};
@@ -79,7 +85,15 @@ class CallJudge {
 
   void Fail(std::string_view tag, const std::string& what) const;
   [[nodiscard]] std::string TextOf(const Request& request) const;
-  void AskDue(std::vector<const Request*>& open, const ServiceMachine& machine, CommandIndex index,
+  [[nodiscard]] std::string TextOf(CommandIndex index, const Step& step) const;
+  [[nodiscard]] std::string TextOf(const CallOutcome& outcome) const;
+  void OnFirstOutput(CommandIndex index, const Step& step);
+  void OnApplied(Request& call, CommandIndex index);
+  void CheckSame(CommandIndex index, const Step& step, const std::string& who,
+                 const CallOutcome& outcome) const;
+  [[nodiscard]] bool MayAnswer(ServiceMachine& machine, Levels levels,
+                               const Request& question) const;
+  void AskDue(std::vector<const Request*>& open, ServiceMachine& machine, CommandIndex index,
               const Levels& levels) const;
 
   World& world_;
@@ -87,6 +101,7 @@ class CallJudge {
   const MachineTest<>& test_;
   std::deque<Request> requests_;
   std::map<CommandIndex, LoggedCommand> log_;
+  std::map<std::pair<SessionId, std::uint64_t>, Id> waiting_;  // calls, by session and seq
   CommandIndex acknowledged_{};  // the highest index of a call whose client was told
 };
 

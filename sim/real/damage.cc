@@ -41,6 +41,7 @@ bool LoseOneOf(Server& server, Random& random, const std::function<bool(const Bl
   World::Say(fmt::format("on {}, block {} of {} in {} becomes {}", server.name(), lost.number + 1,
                          lost.last + 1, lost.path, is_garbage ? "garbage" : "zeros"));
   disk.Overwrite(lost.path, offset, bytes);
+  server.may_find_damage = true;
   return true;
 }
 
@@ -48,8 +49,11 @@ bool LoseOneOf(Server& server, Random& random, const std::function<bool(const Bl
 
 bool LoseOldBlock(Server& server, Time settled, Random& random) {
   return LoseOneOf(server, random, [settled](const Block& block) {
+    // A large record fills several blocks in one go, and the last record must stay whole.
+    const std::vector<Time>& written_at = block.file.written_at;
     const bool is_amid_log = IsOfLog(block) && block.number > 0 && block.number < block.last &&
-                             block.file.written_at[block.number + 1] < settled;
+                             written_at[block.number + 1] < settled &&
+                             written_at[block.number] + seconds{1} < written_at[block.last];
     return is_amid_log || (block.path.find("/snapshots/") != std::string::npos &&
                            block.file.written_at[block.number] < settled);
   });

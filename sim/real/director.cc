@@ -41,6 +41,7 @@ void Director::Run() {
   RunFaults();
   World::Say("the faults end");
   injector_.EndAll();
+  world_.have_faults_ended = true;
   Recover();
   Close();
 }
@@ -112,10 +113,13 @@ void Director::Operate(const Fault& fault) {
 void Director::Damage(const Fault& fault) {
   const auto is_in_doubt = [](const Server& each) { return each.may_be_in_doubt; };
   if (!operator_.IsIdle() || std::ranges::any_of(world_.servers, is_in_doubt)) return;
-  const std::size_t first = VictimOf(fault, world_.servers.size());
+  Random random(fault.choice);
+  std::size_t first = VictimOf(fault, world_.servers.size());
+  // The disk of a server that lags has nothing that the others lack.
+  if (world_.servers[first].impairments > 0 && random.Chance(3, 4))
+    first = (first + 1) % world_.servers.size();
   Server& victim = world_.servers[first];
   Server& second = world_.servers[(first + 1) % world_.servers.size()];
-  Random random(fault.choice);
   const std::uint64_t kind = fault.what == FaultClass::kLostDisk ? 0 : random.Between(1, 5);
   const bool hits_all = random.Chance(2, 3);
   World::Say(hits_all ? "all servers lose power" : victim.name() + " loses power");
@@ -173,8 +177,10 @@ void Director::Recover() {
 void Director::Close() {
   const Time healed = World::now();
   const auto has_served = [healed](const Group& each) { return each.called_at > healed; };
-  const auto is_served = [](const ClientUnit& each) {
-    return std::ranges::none_of(each.waits_since, &std::optional<Time>::has_value);
+  const auto is_served = [healed](const ClientUnit& each) {
+    return std::ranges::none_of(each.waits_since, [&](const Waits& waits) {
+      return waits.Longest().value_or(kEndOfTime) <= healed;
+    });
   };
   Await(
       [&] {

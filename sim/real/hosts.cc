@@ -151,8 +151,10 @@ class Hosts final : public MachineDeployment {
     const auto remove = [=, this, &group](AdminClient& admin) {
       group.shrunk_since = group.shrunk_since.value_or(World::now());
       const Result<std::string> removed = admin.Remove(name, host);
-      if (removed) world_.Hit(RealMark::kGroupShrunk);
-      return StatusOf(removed);
+      if (!removed) return removed.error();
+      group.shrunk_at = World::now();
+      world_.Hit(RealMark::kGroupShrunk);
+      return Status::Ok();
     };
     const auto grow = [=, &group](AdminClient& admin) {
       const Result<service::Survey> survey = admin.TakeSurvey();

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "sim/real/os/socket.h"
 
@@ -11,6 +12,12 @@ namespace {
 
 void Tell(const Unit& unit, std::string_view what, Duration span) {
   World::Say(fmt::format("{} {}, for {} ms", unit.name(), what, span / milliseconds{1}));
+}
+
+bool ImpairsOneServer(FaultClass fault) {
+  using enum FaultClass;
+  constexpr std::array kOthers = {kHarshCrash, kSuspend, kClients, kDrift, kLoss};
+  return std::ranges::count(kOthers, fault) == 0;
 }
 
 }  // namespace
@@ -30,6 +37,20 @@ void Injector::EndAll() {
 
 void Injector::Tend() {
   for (const std::function<void()>& crash : std::exchange(crashes_due_, {})) crash();
+  if (std::exchange(leads_seen_, world_.counts.leads) != world_.counts.leads) OnNewLeader();
+}
+
+// A client that starts anew finds the new leader, while others may still talk to the old one. It
+// must not have waited for long, or an outage would be forgotten.
+void Injector::OnNewLeader() {
+  if (!world_.plan.classes.Has(FaultClass::kClients) || world_.have_faults_ended) return;
+  ClientUnit& client = world_.clients[leads_seen_ % 2];
+  const auto has_waited = [](const Waits& waits) {
+    return waits.Longest().value_or(kEndOfTime) < World::now() - seconds{1};
+  };
+  if (client.process == nullptr || std::ranges::any_of(client.waits_since, has_waited)) return;
+  World::Say(client.name() + " is killed");
+  supervisor_.Kill(client);
 }
 
 void Injector::After(Duration span, std::function<void()> end) {
@@ -49,11 +70,20 @@ void Injector::Impair(Server& server, Duration span, Harm harm, std::function<vo
 }
 
 void Injector::Begin(const Fault& fault) {
-  Server& server = world_.servers[VictimOf(fault, world_.servers.size())];
+  const bool hits_leader = world_.last_leader != nullptr && fault.Pick(8, 3) == 0;
+  Server& server =
+      hits_leader ? *world_.last_leader : world_.servers[VictimOf(fault, world_.servers.size())];
   os::Machine& machine = *server.machine;
+  const auto is_another = [&](const Server& each) {
+    return &each != &server && each.impairments > 0;
+  };
+  if (world_.plan.spares_a_majority && ImpairsOneServer(fault.what) &&
+      std::ranges::any_of(world_.servers, is_another))
+    return;
   switch (fault.what) {
     case FaultClass::kCrash:
-      return fault.Pick(0, 3) == 0 ? CrashAtDiskCall(server, fault) : Crash(server, fault);
+      if (fault.Pick(0, 3) == 0) return CrashAtDiskCall(server, fault);
+      return fault.Pick(0, 3) == 1 ? CrashTwice(server, fault) : Crash(server, fault);
     case FaultClass::kHarshCrash:
       world_.Hit(RealMark::kBlackout);
       for (Server& each : world_.servers) {
@@ -121,7 +151,7 @@ void Injector::Crash(Server& server, const Fault& fault) {
   } else {
     Tell(server, "loses power", fault.lasts);
     const std::uint64_t draw = Mix(fault.choice, server.machine->address);
-    supervisor_.PowerOff(server, static_cast<os::Unsynced>(draw % 3), draw);
+    supervisor_.PowerOff(server, static_cast<os::Unsynced>(draw % 4), draw);
   }
   ++server.holds;
   Impair(server, fault.lasts, how == 0 ? Harm::kHampers : Harm::kPutsOut, [this, &server] {
@@ -141,17 +171,40 @@ void Injector::CrashAtDiskCall(Server& server, const Fault& fault) {
                       counts = !waits_for_names](os::Disk::Step step) mutable {
     counts = counts || step == os::Disk::Step::kNaming;
     if (!counts || *left == 0 || --*left > 0 || server.process == nullptr) return 0;
-    os::kernel().scheduler.Freeze(*server.process);
-    os::kernel().scheduler.Wake(os::kernel().processes.director());
-    crashes_due_.emplace_back([this, &server, fault] { Crash(server, fault); });
+    CrashWhenItBlocks(server, fault);
     world_.Hit(RealMark::kCrashAtDiskCall);
     return 0;
   };
   After(seconds{4}, [&disk] { disk.before_step = nullptr; });
 }
 
+// The second time it has just begun to greet others. Its last bytes may come after it is back.
+void Injector::CrashTwice(Server& server, Fault fault) {
+  fault.lasts /= 8;
+  Crash(server, fault);
+  os::Machine& machine = *server.machine;
+  if (machine.before_send) return;
+  Random random(fault.choice);
+  const auto left = std::make_shared<std::uint64_t>(LogUniform(random, 2, 40));
+  const Duration late = DurationBetween(random, fault.lasts, fault.lasts + seconds{3});
+  machine.before_send = [this, &server, fault, left, late] {
+    if (*left == 0 || --*left > 0 || server.process == nullptr) return;
+    if (world_.plan.classes.Has(FaultClass::kClog)) HoldOutput(server, late);
+    CrashWhenItBlocks(server, fault);
+    world_.Hit(RealMark::kCrashAtStart);
+  };
+  After(fault.lasts + seconds{2}, [&machine] { machine.before_send = nullptr; });
+}
+
+// For the server's own thread, amid a call.
+void Injector::CrashWhenItBlocks(Server& server, const Fault& fault) {
+  os::kernel().scheduler.Freeze(*server.process);
+  os::kernel().scheduler.Wake(os::kernel().processes.director());
+  crashes_due_.emplace_back([this, &server, fault] { Crash(server, fault); });
+}
+
 void Injector::Freeze(Unit& unit, Duration span) {
-  Tell(unit, "freezes", span);
+  if (span > Duration{}) Tell(unit, "freezes", span);
   ++unit.freezes;
   if (unit.process != nullptr) os::kernel().scheduler.Freeze(*unit.process);
   After(span, [&unit] {
@@ -165,9 +218,10 @@ void Injector::FreezeAll() {
   constexpr Duration kLong = std::chrono::minutes{10};
   for (Server& server : world_.servers) Freeze(server, {});
   for (ClientUnit& client : world_.clients) Freeze(client, {});
-  World::Say("ten minutes pass");
+  World::Say("all servers and clients freeze for ten minutes");
   os::kernel().scheduler.SleepUntil(World::now() + kLong);
   world_.counts.frozen += kLong;
+  for (Server& server : world_.servers) server.disk_troubled_at += kLong;
   Advance({});
 }
 
@@ -258,7 +312,9 @@ void Injector::Clog(Server& server, const Fault& fault) {
   };
   world_.Hit(is_for_good ? RealMark::kSilentConnection : RealMark::kLateBytes);
   World::Say("connections of " + server.name() + (is_for_good ? " go silent" : " are held up"));
-  for (const auto& socket : network.ConnectionsOf(*server.machine)) stall(socket);
+  const bool resets = !is_for_good && fault.Pick(1, 2) == 0;  // so that there are new ones
+  for (const auto& socket : network.ConnectionsOf(*server.machine))
+    resets ? socket->Reset() : stall(socket);
   After({}, [] {});
   if (is_for_good || network.on_connection) return;
   // For a while, new connections are held up too, at once or after their first bytes.
@@ -268,6 +324,15 @@ void Injector::Clog(Server& server, const Fault& fault) {
     os::kernel().scheduler.At(World::now() + works_for, [stall, socket] { stall(socket); });
   };
   Impair(server, fault.lasts, Harm::kHampers, [&network] { network.on_connection = nullptr; });
+}
+
+void Injector::HoldOutput(const Server& server, Duration span) {
+  Tell(server, "has its last bytes held up", span);
+  for (const auto& socket : os::kernel().network.ConnectionsOf(*server.machine)) {
+    if (&socket->machine() == server.machine) continue;
+    socket->Hold();
+    After(span, [socket] { socket->Release(); });
+  }
 }
 
 void Injector::PassAddressOn(Server& server, const Fault& fault) {
@@ -316,6 +381,7 @@ void Injector::FailDisk(Server& server, const Fault& fault) {
   }
   const std::uint64_t one_in = LogUniform(random, 2, 200);
   Tell(server, fmt::format("has a disk that fails one call in {}", one_in), fault.lasts);
+  server.may_find_damage = true;
   machine.disk->before_step = [random, one_in](os::Disk::Step /*step*/) mutable {
     return random.Chance(1, one_in) ? EIO : 0;
   };

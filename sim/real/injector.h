@@ -20,7 +20,7 @@ class Injector {
   void Advance(Duration span);
   // Nothing happens for the classes that are the director's own.
   void Begin(const Fault& fault);
-  // Crashes the servers that were stopped at a call of their disk for that.
+  // Crashes the servers that were stopped amid a call for that, and follows the leaders.
   void Tend();
   void EndAll();
   [[nodiscard]] bool IsIdle() const { return ends_.empty(); }
@@ -35,13 +35,17 @@ class Injector {
 
   void Crash(Server& server, const Fault& fault);
   void CrashAtDiskCall(Server& server, const Fault& fault);
+  void CrashTwice(Server& server, Fault fault);
+  void CrashWhenItBlocks(Server& server, const Fault& fault);
   void Freeze(Unit& unit, Duration span);
   void FreezeAll();
+  void OnNewLeader();
   void DisturbClient(const Fault& fault);
   void ChangeClock(Server& server, const Fault& fault);
 
   void ChangeLinks(Server& server, const Fault& fault);
   void Clog(Server& server, const Fault& fault);
+  void HoldOutput(const Server& server, Duration span);
   void PassAddressOn(Server& server, const Fault& fault);
 
   void FillDisk(Server& server, const Fault& fault);
@@ -52,6 +56,7 @@ class Injector {
   Time now_{};
   std::multimap<Time, std::function<void()>> ends_;
   std::vector<std::function<void()>> crashes_due_;
+  std::uint64_t leads_seen_ = 0;
 };
 
 }  // namespace paxos::sim::real

@@ -8,6 +8,7 @@
 
 #include "net/service/admin.h"
 #include "net/service/certificates.h"
+#include "sim/audit/mistakes.h"
 #include "sim/machine/folders.h"
 #include "sim/real/observed_machine.h"
 
@@ -25,7 +26,7 @@ void MachineDeployment::LogToTrace(service::Severity severity, const std::string
 
 MachineDeployment::MachineDeployment(World& world, MachineTest<> test, std::size_t groups)
     : world_(world),
-      has_tls_(world.plan.chance.Of(Subject::kSwarm, 100).Chance(1, 8)),
+      has_tls_(world.plan.chance.Of(Subject::kSwarm, 100).Chance(1, 12)),
       test_(std::move(test)) {
   for (std::size_t i = 0; i < groups; ++i) judges_.emplace_back(world, i, test_);
 }
@@ -82,28 +83,36 @@ void MachineDeployment::OnVerdicts(Server& server,
     const bool has_failed = verdict.state == ServerState::kFailed;
     const bool is_wrong =
         verdict.state == ServerState::kForked || verdict.state == ServerState::kDiffering;
-    if (server.is_damaged || server.is_stopping || (!has_failed && !is_wrong)) continue;
+    if (!is_wrong && (!has_failed || server.is_damaged || server.is_stopping)) continue;
     if (has_failed && server.may_end)
       world_.Hit(RealMark::kEndedByDisk);
     else
-      world_.Fail("ENDED", "although its disk is whole, the replica of " + group + " on " +
+      world_.Fail("ENDED", "no fault explains why the replica of " + group + " on " +
                                server.name() + " is " + Describe(verdict));
   }
 }
 
 // ---- clients ------------------------------------------------------------------------------------
 
-void MachineDeployment::Send(service::Client& client, std::size_t group, Random& random,
-                             const std::function<void(bool)>& on_end) const {
+std::string MachineDeployment::Draw(bool is_question, Random& random) const try {
+  return is_question ? test_.draw_question(random) : test_.draw_call(random);
+} catch (...) {
+  world_.Fail("TEST-THROWS", std::string(is_question ? "draw_question" : "draw_call") + " throws " +
+                                 TextOfException());
+  throw;
+}
+
+void MachineDeployment::Send(service::Client& client, std::size_t group, bool is_question,
+                             Random& random, const std::function<void(bool)>& on_end) const {
   CallJudge& judge = judges_[group];
-  if (test_.draw_question && random.Chance(1, 3)) {
-    const std::string question = test_.draw_question(random);
+  if (is_question) {
+    const std::string question = Draw(true, random);
     const CallJudge::Id id = judge.OnSent(Payload::kQuestion, question);
     return client.Ask(question, [&judge, id, on_end](const Result<std::string>& answer) {
       on_end(judge.OnAnswer(id, answer));
     });
   }
-  const std::string call = test_.draw_call(random);
+  const std::string call = Draw(false, random);
   const CallJudge::Id id = judge.OnSent(Payload::kCall, call);
   const auto on_reply = [&judge, id, on_end](const Result<std::string>& reply) {
     on_end(judge.OnReply(id, reply));
@@ -124,15 +133,16 @@ void MachineDeployment::KeepAsking(std::size_t client,
         const auto burst =
             static_cast<std::ptrdiff_t>(random.Chance(1, 8) ? random.Between(2, 8) : 1);
         const auto under_way = std::make_shared<std::latch>(burst);
-        world_.OnAsking(client, group);
         for (std::ptrdiff_t i = 0; i < burst; ++i) {
-          Send(*clients[group], group, random, [this, client, group, under_way](bool is_served) {
-            if (is_served) world_.OnAnswer(client, group);
+          const bool is_question = has_questions() && world_.DrawIsQuestion(client, group, random);
+          world_.OnAsking(client, group, is_question);
+          Send(*clients[group], group, is_question, random, [=, this](bool is_served) {
+            if (is_served) world_.OnAnswer(client, group, is_question);
             under_way->count_down();
           });
         }
         under_way->wait();
-        std::this_thread::sleep_for(world_.DrawRest(random));
+        world_.Rest(client, group, random);
       }
     });
   }

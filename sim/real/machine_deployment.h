@@ -48,8 +48,9 @@ class MachineDeployment : public Deployment {
   // For a server, several times a second: fails the run if a replica has ended without a cause.
   void OnVerdicts(Server& server, const std::map<std::string, ServerVerdict>& verdicts) const;
   // Sends one call or question. `on_end` is told whether the group has served it.
-  void Send(service::Client& client, std::size_t group, Random& random,
+  void Send(service::Client& client, std::size_t group, bool is_question, Random& random,
             const std::function<void(bool)>& on_end) const;
+  [[nodiscard]] bool has_questions() const { return test_.draw_question != nullptr; }
   // Until World::is_closing, with a thread for each group. `clients` has the client of each.
   void KeepAsking(std::size_t client, const std::vector<service::Client*>& clients) const;
   // Another stream in each process.
@@ -59,6 +60,7 @@ class MachineDeployment : public Deployment {
   const bool has_tls_;
 
  private:
+  std::string Draw(bool is_question, Random& random) const;
   Status VerifyGroup(std::size_t group) const;
   Status BackUp(std::size_t group) const;
   Status CheckReady(const service::Survey& survey) const;

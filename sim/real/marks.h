@@ -11,6 +11,7 @@ namespace paxos::sim::real {
 enum class RealMark : std::uint8_t {
   kTornWrite,
   kCrashAtDiskCall,
+  kCrashAtStart,
   kBlackout,
   kOldBlockLost,
   kLastBlockLost,
@@ -24,9 +25,10 @@ enum class RealMark : std::uint8_t {
   kGroupShrunk,
 };
 
-inline constexpr std::array<NamedMark<RealMark>, 13> kRealMarks = {{
+inline constexpr std::array<NamedMark<RealMark>, 14> kRealMarks = {{
     {RealMark::kTornWrite, {"torn-write", "a power loss tore a write"}},
     {RealMark::kCrashAtDiskCall, {"crash-at-disk-call", "a server crashed between two disk calls"}},
+    {RealMark::kCrashAtStart, {"crash-at-start", "a server crashed amid its first messages"}},
     {RealMark::kBlackout, {"blackout", "all servers crashed together"}},
     {RealMark::kOldBlockLost, {"old-block-lost", "a disk lost a block that peers can replace"}},
     {RealMark::kLastBlockLost, {"last-block-lost", "a disk lost the last block of a log"}},

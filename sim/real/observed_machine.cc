@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "paxos/disk_state.h"
+#include "sim/audit/mistakes.h"
 #include "sim/world/hash.h"
 
 namespace paxos::sim::real {
@@ -10,17 +11,6 @@ namespace {
 
 std::string_view WithoutId(std::string_view call) {
   return call.substr(0, call.size() - sizeof(CallJudge::Id));
-}
-
-std::uint64_t HashOfOutcome(const CallOutcome& outcome) {
-  Hash hash;
-  if (outcome.reply) hash.Add(*outcome.reply);
-  for (const LateReply& each : outcome.late) {
-    hash.Add(each.session.value());
-    hash.Add(each.seq);
-    hash.Add(each.payload);
-  }
-  return hash.value();
 }
 
 class ObservedMachine final : public ServiceMachine {
@@ -41,24 +31,22 @@ class ObservedMachine final : public ServiceMachine {
   CallOutcome Apply(const CallContext& context, std::string_view bytes) override {
     CallJudge::Id id = 0;
     std::memcpy(&id, bytes.data() + WithoutId(bytes).size(), sizeof id);
-    CallOutcome outcome = Give(Function::kApply, Mix(HashOf(bytes), context.seq),
-                               [context, call = std::string(WithoutId(bytes)),
-                                user = std::string(context.user)](SessionStateMachine& to) {
-                                 CallContext with_user = context;
-                                 with_user.user = user;
-                                 return to.Apply(with_user, call);
-                               });
-    if (!HasFailed()) judge_.OnApplied(id, context.index, outcome.reply);
-    return outcome;
+    const auto give = [context, call = std::string(WithoutId(bytes)),
+                       user = std::string(context.user)](SessionStateMachine& to) {
+      CallContext with_user = context;
+      with_user.user = user;
+      return to.Apply(with_user, call);
+    };
+    return Give(Function::kApply, Mix(HashOf(bytes), context.seq), give,
+                std::pair(context.session, context.seq), id);
   }
   std::vector<LateReply> OnCancel(const CallContext& context, std::uint64_t target) override {
-    return Give(Function::kCancel, target,
-                [context, target, user = std::string(context.user)](SessionStateMachine& to) {
-                  CallContext with_user = context;
-                  with_user.user = user;
-                  return CallOutcome{.late = to.OnCancel(with_user, target)};
-                })
-        .late;
+    const auto give = [context, target, user = std::string(context.user)](SessionStateMachine& to) {
+      CallContext with_user = context;
+      with_user.user = user;
+      return CallOutcome{.late = to.OnCancel(with_user, target)};
+    };
+    return Give(Function::kCancel, target, give, std::pair(context.session, target)).late;
   }
   std::vector<LateReply> OnSessionsEnd(const ApplyContext& context,
                                        const std::vector<SessionId>& ended) override {
@@ -131,15 +119,19 @@ class ObservedMachine final : public ServiceMachine {
     return database != nullptr && !database->failure().ok();
   }
 
-  template <class Call>
-  CallOutcome Give(Function function, std::uint64_t arguments, const Call& call) {
+  CallOutcome Give(Function function, std::uint64_t arguments, const decltype(Input::give)& give,
+                   decltype(Input::call) call = {}, std::optional<CallJudge::Id> request = {}) {
     const std::size_t number = inputs_++;
     judge_.OnInput(command_, number,
-                   {Mix(arguments, static_cast<std::uint64_t>(function)),
-                    [call](SessionStateMachine& to) { return HashOfOutcome(call(to)); }});
-    CallOutcome outcome = call(*real_);
-    if (!HasFailed()) judge_.OnOutput(command_.index, number, HashOfOutcome(outcome));
-    return outcome;
+                   {Mix(arguments, static_cast<std::uint64_t>(function)), give, call, request});
+    try {
+      CallOutcome outcome = give(*real_);
+      if (!HasFailed()) judge_.OnOutput(command_.index, number, outcome);
+      return outcome;
+    } catch (...) {
+      if (!HasFailed()) judge_.OnThrown(command_.index, number, TextOfException());
+      throw;
+    }
   }
 
   const std::unique_ptr<ServiceMachine> real_;

@@ -11,17 +11,28 @@ using enum FaultClass;
 
 // A class that is named more often strikes more often.
 constexpr std::array kThatStrike = {
-    kCrash,   kCrash,     kCrash,     kCrash,     kCrash,     kHarshCrash, kHarshCrash,
-    kPause,   kPartition, kOneWay,    kLoss,      kClog,      kClog,       kClog,
-    kTails,   kStrangers, kDiskStall, kDiskStall, kSlowDisk,  kDiskFull,   kDiskFailure,
-    kDamage,  kDamage,    kDamage,    kLostDisk,  kDrift,     kSlowTurns,  kClients,
-    kMembers, kMembers,   kMembers,   kHandover,  kSnapshots, kSuspend};
+    kCrash,     kCrash,     kCrash,     kCrash,     kCrash,     kHarshCrash, kHarshCrash,  kPause,
+    kPartition, kPartition, kPartition, kOneWay,    kLoss,      kClog,       kClog,        kClog,
+    kTails,     kStrangers, kDiskStall, kDiskStall, kSlowDisk,  kDiskFull,   kDiskFailure, kDamage,
+    kDamage,    kDamage,    kLostDisk,  kDrift,     kSlowTurns, kClients,    kMembers,     kMembers,
+    kMembers,   kHandover,  kSnapshots, kSuspend};
+constexpr std::array kThatPutOut = {kCrash, kPause, kPartition, kDiskStall};
 constexpr std::array kThatShapeARun = {kTinyKnobs, kReadLeases, kSlowMachine};
 
 // Each count of servers divides it.
 constexpr std::uint64_t kVictims = 12;
 // Real servers take more CPU than the models of paxsim, so their faults go on for less long.
 constexpr int kShorterThanPaxsim = 4;
+
+// Operators mostly change members while something is wrong.
+void DrawReasonForChange(Random& random, const Plan& plan, Time at, std::vector<Fault>& faults) {
+  std::vector<FaultClass> reasons;
+  for (const FaultClass each : kThatPutOut)
+    if (plan.classes.Has(each)) reasons.push_back(each);
+  if (reasons.empty() || random.Chance(1, 3)) return;
+  faults.push_back({at, reasons[random.Below(reasons.size())], random.Next() / 2,
+                    DurationBetween(random, seconds{1}, seconds{4})});
+}
 
 // In bursts, so that one fault meets what another has begun.
 std::vector<Fault> DrawFaults(Random random, const Plan& plan) {
@@ -36,6 +47,8 @@ std::vector<Fault> DrawFaults(Random random, const Plan& plan) {
     if (ends_burst || random.Chance(1, 3)) victim = random.Below(kVictims);
     const Duration pause = ends_burst ? DurationBetween(random, seconds{1}, seconds{7})
                                       : LogUniform(random, milliseconds{20}, seconds{2});
+    if (fault.what == kMembers && plan.classes.Has(kMembers))
+      DrawReasonForChange(random, plan, at, faults);
     if (plan.classes.Has(fault.what)) faults.push_back(fault);
     if (plan.classes.Has(fault.what) || ends_burst) at += pause;
   }
@@ -57,7 +70,8 @@ os::KernelOptions DrawKernel(Random random, std::uint64_t seed) {
 Plan PlanOf(const Recipe& recipe) {
   const Swarm swarm = SwarmOf(recipe);
   Plan plan{.chance = Chance(recipe.seed),
-            .noise = recipe.noise.value_or(swarm.noise / kShorterThanPaxsim)};
+            .noise = recipe.noise.value_or(swarm.noise / kShorterThanPaxsim),
+            .spares_a_majority = Chance(recipe.seed).Of(Subject::kSwarm, 105).Chance(1, 2)};
   for (const FaultClass each : kThatStrike)
     if (swarm.classes.Has(each)) plan.classes.Add(each);
   for (const FaultClass each : kThatShapeARun)

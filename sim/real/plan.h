@@ -20,6 +20,8 @@ struct Plan {
   Chance chance{0};
   FaultClasses classes{};
   Duration noise{};  // for how long faults begin
+  // Faults impair one server at a time, so that calls go on while that one falls behind.
+  bool spares_a_majority = false;
   // In the order of their times. These do not count the time for which the director waits.
   std::vector<Fault> faults{};
   os::KernelOptions kernel{};

@@ -1,7 +1,5 @@
 #include "sim/real/run.h"
 
-#include <algorithm>
-
 #include "paxos/codec/archive.h"
 #include "sim/real/director.h"
 #include "sim/tools/run.h"
@@ -19,14 +17,6 @@ struct Report {
 };
 PAXOS_SERIALIZE(Report, result, faults, lines, deals, beliefs);
 
-// Only for the totals. All kinds of servers log these words.
-std::uint64_t CountLeads(const os::Trace& trace) {
-  const auto tells_of_lead = [](const std::string& line) {
-    return line.find("leading in ballot") != std::string::npos;
-  };
-  return static_cast<std::uint64_t>(std::ranges::count_if(trace.lines(), tells_of_lead));
-}
-
 // Nothing is destroyed: other processes may still use it, and the director's process ends soon.
 Report Direct(const Plan& plan, const MakeDeployment& make, const RunAudience& audience) {
   World& world = *new World(plan);
@@ -39,7 +29,7 @@ Report Direct(const Plan& plan, const MakeDeployment& make, const RunAudience& a
                            .nodes = world.servers.size(),
                            .simulated = World::now().time_since_epoch() - counts.frozen,
                            .events = kernel.scheduler.turns(),
-                           .leader_changes = CountLeads(kernel.trace),
+                           .leader_changes = counts.leads,
                            .crashes = counts.crashes,
                            .commands = counts.calls,
                            .figures = {counts.calls, counts.answers},

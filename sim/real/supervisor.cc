@@ -2,6 +2,7 @@
 
 #include <sys/wait.h>
 
+#include <algorithm>
 #include <csignal>
 
 #include "net/service/program/exit_code.h"
@@ -40,11 +41,28 @@ Supervisor::Supervisor(World& world, const Deployment& deployment)
     server.starts_at = Time{DurationBetween(random_, {}, milliseconds{500})};
   }
   world.groups.resize(deployment.groups());
-  for (std::size_t i = 0, count = random_.Chance(1, 4) ? 3 : 2; i < count; ++i) {
+  for (std::size_t i = 0, count = random_.Chance(1, 2) ? 3 : 2; i < count; ++i) {
     ClientUnit& client = world.clients.emplace_back();
     client.machine = &os::kernel().AddMachine("client" + std::to_string(i));
     client.waits_since.resize(deployment.groups());
   }
+  os::kernel().on_said = [this](const os::Process& process) { OnLine(process); };
+  os::kernel().on_child_ended = [&world](const os::Process& child) { CheckNoCrash(world, child); };
+}
+
+// All kinds of servers log these words. One that lacks a sync heals from its peers, so only its log
+// tells.
+void Supervisor::OnLine(const os::Process& process) {
+  const auto server = std::ranges::find(world_.servers, process.machine, &Server::machine);
+  if (server == world_.servers.end()) return;
+  if (process.last_line.find("leading in ballot") != std::string::npos) {
+    ++world_.counts.leads;
+    world_.last_leader = &*server;
+  }
+  if (process.last_line.find("the disk is damaged") != std::string::npos &&
+      !server->may_find_damage)
+    world_.Fail("DAMAGED", "although its disk has kept all that was synced, " + server->name() +
+                               " says: " + process.last_line);
 }
 
 void Supervisor::Tend() {
@@ -64,7 +82,7 @@ void Supervisor::Tend() {
       if (CheckNoCrash(world_, ended) && ended.status != 0) world_.Fail("ENDED", WordsOnEnd(ended));
     }
     if (!IsDue(client) || !world_.is_founded || world_.is_closing) continue;
-    std::ranges::fill(client.waits_since, std::nullopt);
+    std::ranges::fill(client.waits_since, Waits{});
     Start(client, [this, i] { return ExitCodeOf(deployment_.RunClient(i)); });
   }
 }

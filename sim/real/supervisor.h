@@ -1,5 +1,6 @@
 // The service manager of all machines. It starts each server and client, starts it again when it
-// has ended, and fails the run if a process ends without a cause (tag ENDED).
+// has ended, and fails the run if a process ends without a cause (tag ENDED), or finds damage
+// that nobody has done (DAMAGED).
 #pragma once
 
 #include "sim/real/deployment.h"
@@ -23,6 +24,7 @@ class Supervisor {
   void ReplaceDisk(Server& server);
 
  private:
+  void OnLine(const os::Process& process);
   void OnEnded(Server& server, const os::Process& process);
   static bool IsDue(const Unit& unit);
   static void Start(Unit& unit, std::function<int()> main);

@@ -2,6 +2,7 @@
 // heap (os/memory.h), so the functions here that allocate enter Mode::kKernel themselves.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -41,6 +42,7 @@ struct Server : Unit {
   bool may_be_in_doubt = false;
   // Its disk has lost what no peer has. Its replicas may end, and the operator replaces them.
   bool is_damaged = false;
+  bool may_find_damage = false;  // at some time, its disk has lost a block or has answered EIO
 
   bool is_stopping = false;   // it was sent SIGTERM
   bool is_ready = false;      // all its replicas are, as it has said last
@@ -58,9 +60,18 @@ struct Server : Unit {
   [[nodiscard]] std::string Description() const;
 };
 
+// Since when a client has tried each kind of request without an answer.
+struct Waits {
+  std::optional<Time> call{};
+  std::optional<Time> question{};
+
+  [[nodiscard]] std::optional<Time> Longest() const {
+    return call && question ? std::min(call, question) : call ? call : question;
+  }
+};
+
 struct ClientUnit : Unit {
-  // For each group: since when it has tried without an answer.
-  std::vector<std::optional<Time>> waits_since{};
+  std::vector<Waits> waits_since{};  // for each group
 };
 
 struct Group {
@@ -68,10 +79,13 @@ struct Group {
   Time called_at{};
   // Since when the operator may have left it with two voters.
   std::optional<Time> shrunk_since{};
+  // When the operator last removed a voter.
+  Time shrunk_at{};
 };
 
 struct Counts {
   std::uint64_t crashes = 0;
+  std::uint64_t leads = 0;  // that have begun
   std::uint64_t calls = 0;  // that were acknowledged
   std::uint64_t answers = 0;
   std::uint64_t member_changes = 0;
@@ -88,20 +102,29 @@ struct World {
   // Ends the run, unless another violation has.
   void Fail(std::string_view tag, std::string_view what);
   void Hit(RealMark mark) { marks.Hit(static_cast<std::size_t>(mark)); }
+  // "in group 1, " to begin a message, or nothing if there is only one.
+  [[nodiscard]] std::string InGroup(std::size_t group) const;
   // The addresses for clients of all servers, with commas.
   [[nodiscard]] std::string Endpoints() const;
 
-  // For a client, around each request.
-  void OnAsking(std::size_t client, std::size_t group);
-  void OnAnswer(std::size_t client, std::size_t group);
-  // How long a client rests before its next request. All clients are busy or quiet together.
-  [[nodiscard]] Duration DrawRest(Random& random) const;
+  // ---- for clients
+  // Whether the next request is a question. A kind that has got no answer is tried again first.
+  [[nodiscard]] bool DrawIsQuestion(std::size_t client, std::size_t group, Random& random) const;
+  void OnAsking(std::size_t client, std::size_t group, bool is_question);
+  void OnAnswer(std::size_t client, std::size_t group, bool is_question);
+  // Sleeps until the next request is due.
+  void Rest(std::size_t client, std::size_t group, Random& random) const;
+  // All clients have busy and quiet spells
+  // together, and some clients and groups are slow all the time.
+  [[nodiscard]] Duration DrawRest(std::size_t client, std::size_t group, Random& random) const;
 
   const Plan plan;
   std::deque<Server> servers;
   std::deque<ClientUnit> clients;
   std::vector<Group> groups;
+  Server* last_leader = nullptr;  // that has begun to lead some group
   bool is_founded = false;
+  bool have_faults_ended = false;
   bool is_closing = false;  // clients are to end
   Time disturbed_at{};      // when a fault last began or ended
   std::optional<Violation> violation;

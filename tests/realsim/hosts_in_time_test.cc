@@ -5,9 +5,11 @@
 #include <csignal>
 #include <thread>
 
+#include "net/service/admin.h"
 #include "net/service/admin_client.h"
 #include "net/service/groups_client.h"
 #include "net/service/host.h"
+#include "sim/real/os/socket.h"
 #include "tests/realsim/scene.h"
 
 namespace paxos::sim::os::hosts_in_time_test {
@@ -20,7 +22,8 @@ constexpr Duration kBeat = 50ms;
 constexpr Duration kTimeout = 500ms;
 constexpr Duration kRest = 1s;
 constexpr Duration kSilence = 300ms;  // until pings are missed
-constexpr Duration kTransit = 60ms;   // a few messages and syncs
+constexpr Duration kDiskStall = 2s;
+constexpr Duration kTransit = 60ms;  // a few messages and syncs
 
 constexpr std::size_t kHosts = 3;
 constexpr std::size_t kGroups = 4;
@@ -65,7 +68,11 @@ class Fleet {
       options.options_of = [this, host](const std::string& group) {
         return OptionsOf(host, group);
       };
-      return (*service::Host::Open(options))->Wait().ok() ? 0 : 1;
+      const auto opened = service::Host::Open(options);
+      while (!stops_groups) std::this_thread::sleep_for(100ms);
+      for (std::size_t group = 0; group < kGroups; ++group)
+        (*opened)->ServiceOf(std::to_string(group))->Stop();
+      return (*opened)->Wait().ok() ? 0 : 1;
     });
   }
 
@@ -99,12 +106,21 @@ class Fleet {
   }
   [[nodiscard]] Machine& Other() const { return *machines[(leader[0] + 1) % kHosts]; }
 
+  // The connections between hosts that have an end on this one.
+  [[nodiscard]] static std::ptrdiff_t TrunksOf(const Machine& host) {
+    return std::ranges::count_if(kernel().network.ConnectionsOf(host), [&](const auto& each) {
+      return &each->machine() == &host &&
+             (each->local().port == 7101 || each->remote().port == 7101);
+    });
+  }
+
   struct Replica {
     int calls = 0;
     bool hangs = false;
   };
   std::array<Machine*, kHosts> machines{};
   std::array<Process*, kHosts> processes{};
+  bool stops_groups = false;
   std::array<std::array<Replica, kGroups>, kHosts> replicas{};
   std::array<std::size_t, kGroups> leader{};
   std::array<int, kGroups> wanted{};
@@ -131,6 +147,7 @@ class Fleet {
   service::ServiceOptions OptionsOf(std::size_t host, const std::string& group) {
     service::ServiceOptions options{.read_lease = read_lease_};
     options.storage.log_step_bytes = 0;
+    options.has_standby_thread = group != "0";  // so that its machine can hang its server
     options.on_lead = [this, host, number = std::stoul(group)](std::optional<std::uint64_t> fence) {
       if (!fence) return;
       leader[number] = host;
@@ -207,6 +224,76 @@ TEST(HostsInTimeTest, ASilentLeaderIsReplacedOnceItsPingsAreMissed) {
       kernel().PowerOff(*fleet.machines[victim], Unsynced::kLost, Random(1));
     fleet.AwaitLeadersBut(victim, kSilence + kTimeout + kTransit);
   });
+}
+
+// Its host goes on answering pings.
+TEST(HostsInTimeTest, AHungLeaderIsReplacedOnceItsHeartbeatIsLate) {
+  ForSomeSeeds([](Fleet& fleet) {
+    const std::size_t victim = fleet.leader[0];
+    fleet.replicas[victim][0].hangs = true;
+    ++fleet.wanted[0];
+    Pass(kRest + kTimeout + 2 * kTransit);
+    PAXOS_CHECK("FLEET", fleet.leader[0] != victim);
+  });
+}
+
+TEST(HostsInTimeTest, ALeaderThatResignsForItsDiskIsReplacedWithinATimeOut) {
+  ForSomeSeeds([](Fleet& fleet) {
+    const std::size_t victim = fleet.leader[0];
+    ++fleet.machines[victim]->disk->hangs;
+    fleet.CommitInAll(kTransit);
+    fleet.AwaitLeadersBut(victim, kDiskStall + kRest + kTimeout + kTransit);
+  });
+}
+
+// A host gives up a trunk when that has had no channel for 30 s.
+TEST(HostsInTimeTest, NoChannelOutlastsItsGroup) {
+  ForSomeSeeds([](Fleet& fleet) {
+    for (const auto& socket : kernel().network.ConnectionsOf(fleet.Other())) socket->Reset();
+    fleet.CommitInAll(5s);
+    Pass(2 * kRest);
+    PAXOS_CHECK("FLEET", Fleet::TrunksOf(fleet.Other()) > 0);
+    fleet.stops_groups = true;
+    Pass(35s);
+    for (const Machine* host : fleet.machines)
+      PAXOS_CHECK("FLEET", Fleet::TrunksOf(*host) == 0, Fleet::TrunksOf(*host));
+  });
+}
+
+TEST(HostsInTimeTest, ARemovedReplicaIsSetAsideOnceItsHungDiskIsBack) {
+  Direct([] {
+    Fleet& fleet = *new Fleet;
+    const std::size_t victim = (fleet.leader[0] + 1) % kHosts;
+    ++fleet.machines[victim]->disk->hangs;
+    fleet.CommitInAll(kTransit);
+    const std::string told = RunOn(kernel().AddMachine("operator"), [&fleet, victim] {
+      const std::string name = "h" + std::to_string(victim);
+      const auto admin =
+          service::AdminClient::Make({.servers = kServers, .timeout = 3s, .log = nullptr});
+      if (!(*admin)->Remove("0", name) || (*admin)->Move({"0", "", name})) return "no scene";
+      --fleet.machines[victim]->disk->hangs;
+      std::this_thread::sleep_for(2s);
+      return (*admin)->TakeSurvey()->FindHost(name)->ReplicaOf("0") == nullptr ? "gone" : "there";
+    });
+    PAXOS_CHECK("FLEET", told == "gone", told);
+    return told;
+  });
+}
+
+TEST(HostsInTimeTest, ALackOfDescriptorsIsAnErrorAndNoException) {
+  const auto ask = [] {
+    const service::ClientOptions options{.servers = kServers, .cluster = "0"};
+    for (const Status& each :
+         {service::Client::Make(options).error(), service::Verify(options).error(),
+          service::Backup(options, "backup").error()})
+      if (!each.message().ends_with("Too many open files")) return each.ToString();
+    return std::string("all say so");
+  };
+  EXPECT_EQ("all say so", Direct([&] {
+              Machine& machine = kernel().AddMachine("client");
+              machine.descriptors_max = 3;
+              return RunOn(machine, ask);
+            }));
 }
 
 TEST(HostsInTimeTest, BulkAndAHungMachineHoldUpNoOtherGroup) {

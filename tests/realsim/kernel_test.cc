@@ -124,12 +124,14 @@ std::string Content() {
 std::set<std::string> AfterPowerLoss(Unsynced unsynced, const std::function<void()>& write) {
   std::set<std::string> found;
   for (std::uint64_t seed = 1; seed <= 16; ++seed) {
-    found.insert(Direct([&] {
-      Machine& machine = kernel().AddMachine("a");
-      RunOn(machine, [&] { return write(), std::string(); });
-      kernel().PowerOff(machine, unsynced, Random(seed));
-      return RunOn(machine, Content);
-    }));
+    found.insert(Direct(
+        [&] {
+          Machine& machine = kernel().AddMachine("a");
+          RunOn(machine, [&] { return write(), std::string(); });
+          kernel().PowerOff(machine, unsynced, Random(seed));
+          return RunOn(machine, Content);
+        },
+        seed));
   }
   return found;
 }
@@ -164,6 +166,38 @@ TEST(DiskModelTest, ATornWriteSparesTheBytesThatItDidNotChange) {
   });
   EXPECT_TRUE(found.contains("old-") && found.contains("old+") && found.size() > 2);
   for (const std::string& each : found) EXPECT_TRUE(each.starts_with("old")) << each;
+}
+
+TEST(DiskModelTest, ASecondSyncMayNotSaveWhatAFailedOneHasDropped) {
+  EXPECT_EQ((Contents{"new", "old"}), AfterPowerLoss(Unsynced::kKept, [] {
+              const int fd = ::open("f", O_WRONLY | O_CREAT, 0600);
+              ASSERT_TRUE(::pwrite(fd, "old", 3, 0) == 3 && ::fsync(fd) == 0);
+              ASSERT_EQ(::pwrite(fd, "new", 3, 0), 3);
+              Disk& disk = *kernel().machines.front().disk;
+              disk.before_step = [](Disk::Step /*step*/) { return EIO; };
+              ASSERT_NE(::fsync(fd), 0);
+              disk.before_step = nullptr;
+              ASSERT_EQ(::fsync(fd), 0);
+            }));
+}
+
+TEST(DiskModelTest, ASignalThatEndsTheCallerLeavesNoFolder) {
+  const std::string parent = testing::TempDir() + "realsim-" + std::to_string(::getpid());
+  std::filesystem::create_directory(parent);
+  const int caller = ::fork();
+  if (caller == 0) {
+    ::setenv("TMPDIR", parent.c_str(), 1);
+    Direct([]() -> std::string {
+      ::kill(::getppid(), SIGTERM);
+      for (;;) Pass(std::chrono::seconds{1});
+    });
+    ::_exit(0);
+  }
+  int status = 0;
+  ::waitpid(caller, &status, 0);
+  EXPECT_TRUE(WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM);
+  EXPECT_TRUE(std::filesystem::is_empty(parent));
+  std::filesystem::remove_all(parent);
 }
 
 TEST(DiskModelTest, AFullDiskTakesWhatFitsAndThenRefuses) {

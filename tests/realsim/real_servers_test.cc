@@ -121,6 +121,19 @@ TEST(RealServersTest, AMachineThatHangsIsFound) {
   EXPECT_EQ(FirstFailure(WorkloadsOf<Hanging>(), 1).tag, "NO-SERVICE");
 }
 
+TEST(RealServersTest, AnExceptionIsFoundWithItsCall) {
+  struct Throwing : Counter {
+    CallOutcome Apply(const CallContext& /*context*/, std::string_view /*call*/) override {
+      throw std::runtime_error("out of numbers");
+    }
+  };
+  const auto text_of = [](Payload /*what*/, std::string_view /*bytes*/) { return "plus one"; };
+  const SeedResult result = FirstFailure(WorkloadsOf<Throwing>({.text_of = text_of}), 1);
+  EXPECT_EQ(result.tag, "THROWS");
+  for (const char* words : {"plus one", "out of numbers"})
+    EXPECT_NE(result.what.find(words), std::string::npos) << result.what;
+}
+
 TEST(RealServersTest, AStateThatASnapshotLosesIsFoundAndShrunk) {
   struct Forgetful : Counter {
     Status Restore(std::string_view /*snapshot*/) override { return Status::Ok(); }

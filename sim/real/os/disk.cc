@@ -60,8 +60,13 @@ bool Tear(const Inode::Change& change, std::string& bytes, Random& random) {
 // Returns whether a write was torn.
 bool Settle(Inode& file, Unsynced unsynced, Random& random) {
   bool is_torn = false;
+  if (unsynced == Unsynced::kLost || (unsynced == Unsynced::kMixed && random.Chance(1, 3))) {
+    file.unsynced.clear();
+  } else if (unsynced == Unsynced::kMixed && file.unsynced.size() > 1 && random.Chance(1, 2)) {
+    file.unsynced.resize(random.Between(1, file.unsynced.size() - 1));
+    is_torn = true;
+  }
   for (const Inode::Change& change : std::exchange(file.unsynced, {})) {
-    if (unsynced == Unsynced::kLost) break;
     if (unsynced == Unsynced::kTorn && change.bytes)
       is_torn = Tear(change, file.durable, random) || is_torn;
     else
@@ -208,7 +213,12 @@ void Disk::OnWritten(Inode& file, Inode::Change change) {
 }
 
 int Disk::Sync(Inode& inode, int fd) {
-  if (const int failed = BeforeStep(Step::kSync)) return failed;
+  if (const int failed = BeforeStep(Step::kSync)) {
+    if (inode.unsynced.empty() || random_.Chance(1, 2)) return failed;
+    for (Inode::Change& change : inode.unsynced)
+      if (change.bytes) change.bytes->clear();
+    return failed;
+  }
   if (struct stat facts{}; inode.has_unseen_writes && ::fstat(fd, &facts) == 0) {
     const auto size = static_cast<std::uint64_t>(facts.st_size);
     OnWritten(inode, {0, ReadAll(fd, size)});

@@ -59,7 +59,8 @@ struct Place {
 enum class Unsynced : std::uint8_t {
   kLost,
   kKept,
-  kTorn,  // each sector of 512 bytes is old or new, or has garbage in place of the new bytes
+  kMixed,  // each file keeps its writes up to some point
+  kTorn,   // each sector of 512 bytes is old or new, or has garbage in place of the new bytes
 };
 
 class Disk {
@@ -84,7 +85,8 @@ class Disk {
   // Each place gets its inode, or loses its name for null, all in one step.
   using Naming = std::vector<std::pair<Place, std::shared_ptr<Inode>>>;
   void OnNamed(Naming names);
-  // Waits for as long as the sync takes. Returns 0, or minus an errno.
+  // Waits for as long as the sync takes. Returns 0, or minus an errno. As in Linux, a sync that
+  // fails may drop its writes: they can still be read, but no later sync makes them durable.
   int Sync(Inode& inode, int fd);
 
   // ---- for the director, while no process runs on the machine

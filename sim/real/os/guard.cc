@@ -8,11 +8,13 @@
 #include <unistd.h>
 
 #include <bit>
+#include <cerrno>
 #include <csignal>
 #include <cstddef>
 #include <cstdio>
 #include <vector>
 
+#include "paxos/check.h"
 #include "sim/real/os/memory.h"
 
 namespace paxos::sim::os {
@@ -89,7 +91,9 @@ void GuardAgainstOtherCalls() {
   const sock_fprog program{static_cast<unsigned short>(filter.size()), filter.data()};
   ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
   // Without this flag, some kernels slow the process down to defend it against Spectre.
-  ::syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, &program);
+  const bool has_seccomp_filter = ::syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER,
+                                            SECCOMP_FILTER_FLAG_SPEC_ALLOW, &program) == 0;
+  PAXOS_CHECK("SECCOMP", has_seccomp_filter, errno);
 }
 
 }  // namespace paxos::sim::os

@@ -5,6 +5,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -81,6 +82,42 @@ std::string ContentOf(int fd) {
   return text;
 }
 
+// While it exists, a signal that would end this process ends the director instead. It is raised
+// again at the end, when the run's folder is gone.
+class PostponedEnd {
+ public:
+  PostponedEnd() {
+    struct sigaction action {};
+    action.sa_handler = [](int signal) {
+      caught_ = signal;
+      Watch(director_);
+    };
+    for (std::size_t i = 0; i < kSignals.size(); ++i) {
+      ::sigaction(kSignals.at(i), nullptr, &before_.at(i));
+      if (before_.at(i).sa_handler == SIG_DFL) ::sigaction(kSignals.at(i), &action, nullptr);
+    }
+  }
+  ~PostponedEnd() {
+    for (std::size_t i = 0; i < kSignals.size(); ++i)
+      ::sigaction(kSignals.at(i), &before_.at(i), nullptr);
+    if (caught_ != 0) std::raise(caught_);
+  }
+  PostponedEnd(const PostponedEnd&) = delete;
+  PostponedEnd& operator=(const PostponedEnd&) = delete;
+
+  // 0: there is none.
+  static void Watch(int director) {
+    director_ = director;
+    if (caught_ != 0 && director > 0) ::syscall(SYS_kill, director, SIGKILL);
+  }
+
+ private:
+  static constexpr std::array kSignals = {SIGINT, SIGTERM, SIGHUP};
+  static inline volatile std::sig_atomic_t director_ = 0;
+  static inline volatile std::sig_atomic_t caught_ = 0;
+  std::array<struct sigaction, kSignals.size()> before_{};
+};
+
 }  // namespace
 
 Kernel::Kernel(const KernelOptions& with, const std::string& in_folder)
@@ -116,12 +153,14 @@ bool Kernel::PowerOff(Machine& machine, Unsynced unsynced, Random draws) {
 
 void Kernel::Say(Process& process, std::string_view text) {
   process.last_line = trace.Say(scheduler.now(), process.name, text);
+  if (on_said) on_said(process);
 }
 
 // The director's standard error is a file in memory. It holds the result in the end, or else the
 // director's last words.
 Result<std::string> RunWithKernel(const KernelOptions& options,
                                   const std::function<std::string()>& director) {
+  const PostponedEnd postponed;
   detail::Folders folders;
   const std::string folder = std::filesystem::canonical(folders.Named("run"));
   const int output = ::memfd_create("quorate-sim", 0);
@@ -130,9 +169,11 @@ Result<std::string> RunWithKernel(const KernelOptions& options,
   std::fflush(nullptr);
   const int child = ::fork();
   if (child == 0) Direct(options, director, folder, output);
+  PostponedEnd::Watch(child);
   int status = -1;
   while (child > 0 && ::waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
+  PostponedEnd::Watch(0);
   std::string text = ContentOf(output);
   ::close(output);
   if (status == 0) return text;

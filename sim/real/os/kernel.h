@@ -46,6 +46,10 @@ struct Kernel {
   Trace trace;
   Random entropy;  // for simulated code
   std::deque<Machine> machines;
+
+  // For judges: after Process::last_line has changed, and after a forked child has ended by itself.
+  std::function<void(const Process&)> on_said{};
+  std::function<void(const Process&)> on_child_ended{};
 };
 
 // During a run.
@@ -53,7 +57,8 @@ inline Kernel* running_kernel = nullptr;
 inline Kernel& kernel() { return *running_kernel; }
 
 // Runs `director` in a new process with a new kernel, and returns what it returns. Nothing is left
-// of the run afterwards. The calling process must have one thread.
+// of the run afterwards, also if SIGINT, SIGTERM or SIGHUP ends the caller. The calling process
+// must have one thread.
 Result<std::string> RunWithKernel(const KernelOptions& options,
                                   const std::function<std::string()>& director);
 

@@ -34,6 +34,8 @@ struct Machine {
   int descriptors_max = std::numeric_limits<int>::max();
   // Threads lose the processor now and then, for up to this time.
   Duration stall_max{};
+  // Is called before a socket takes bytes.
+  std::function<void()> before_send{};
 };
 
 struct Process;

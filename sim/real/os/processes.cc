@@ -1,5 +1,6 @@
 #include "sim/real/os/processes.h"
 
+#include <sched.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -66,11 +67,17 @@ std::optional<int> StatusOfRealChild(int real_pid, int options) {
   return facts.si_code == CLD_EXITED ? facts.si_status << 8 : facts.si_status;
 }
 
+// The director may have died already.
+void DieWith(int director) {
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (::getppid() != director) ::_exit(1);
+}
+
 Duration RealTime() { return std::chrono::steady_clock::now().time_since_epoch(); }
 
 }  // namespace
 
-Processes::Processes() {
+Processes::Processes() : directors_real_pid_(::getpid()) {
   Process& own = Add(directors_machine_, "director");
   own.threads.push_back(&threads_.emplace_back());
   director().process = &own;
@@ -115,7 +122,7 @@ Process& Processes::Start(Machine& machine, std::string name, std::function<int(
 // The first thread has the director's stack, whose address differs from run to run. So `main` gets
 // a thread of its own, and the first thread only handles signals.
 void Processes::BeProcess(Process& process, Thread& first) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  DieWith(directors_real_pid_);
   std::signal(SIGCHLD, SIG_DFL);
   Scheduler::AwaitTurn(first);
   PAXOS_CHECK("FORK", ::chdir(process.machine->disk->folder().c_str()) == 0, errno);
@@ -159,13 +166,13 @@ int Processes::Fork() {
   child.threads.push_back(&thread);
   const int between = ::fork();
   if (between == 0) {
+    const int first_parent = ::getpid();
     const int real_pid = ::fork();
-    if (real_pid != 0) {
-      child.real_pid = real_pid;
-      ::_exit(0);
-    }
+    if (real_pid > 0) child.real_pid = real_pid;
+    if (real_pid != 0) ::_exit(0);
+    while (::getppid() == first_parent) ::sched_yield();
+    DieWith(directors_real_pid_);
     Scheduler::AwaitTurn(thread);
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     return 0;
   }
   PAXOS_CHECK("FORK", between > 0 && StatusOfRealChild(between, 0) == 0 && child.real_pid > 0);
@@ -182,8 +189,10 @@ void Processes::Signal(Process& process, int signal) {
     kernel().scheduler.Wake(process, &process.signals, 1);
     return;
   }
-  ::kill(process.real_pid, SIGKILL);
-  unreaped_.push_back(process.real_pid);
+  if (process.real_pid > 0) {  // else its fork has failed, and kill would hit others
+    ::kill(process.real_pid, SIGKILL);
+    unreaped_.push_back(process.real_pid);
+  }
   OnEnded(process, SIGKILL);
 }
 
@@ -207,10 +216,12 @@ bool Processes::IsRunningProcessGone() {
   if (process.real_pid == 0) return false;
   if (std::exchange(turns_seen_, turns) != turns) stuck_since_ = RealTime();
   if (RealTime() > stuck_since_ + kTurnMax) ::kill(process.real_pid, SIGXCPU);
-  const std::optional<int> status = StatusOfRealChild(process.real_pid, WNOHANG);
+  const std::optional<int> status = StatusOfRealChild(process.real_pid, WNOHANG | WNOWAIT);
   if (!status || scheduler.turns() != turns) return false;
+  StatusOfRealChild(process.real_pid, 0);
   ReadRealOutput(process);
   OnEnded(process, *status);
+  if (process.parent != nullptr && kernel().on_child_ended) kernel().on_child_ended(process);
   return true;
 }
 

@@ -47,6 +47,7 @@ class Processes {
   void OnEnded(Process& process, int status);
   void ReadRealOutput(Process& writer);
 
+  const int directors_real_pid_;
   Machine directors_machine_;
   std::deque<Process> processes_;
   std::deque<Thread> threads_;

@@ -134,6 +134,7 @@ long Socket::Write(std::string_view bytes) {
   std::size_t count = std::min(bytes.size(), Room());
   if (count == 0 && !bytes.empty()) return -EAGAIN;
   if (holds_reset_) return static_cast<long>(count);
+  if (machine_.before_send) machine_.before_send();
   Random& random = TheNetwork().random();
   if (count > 1 && TheNetwork().options().has_short_writes && random.Chance(1, 16))
     count = random.Between(1, count - 1);

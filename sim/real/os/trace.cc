@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 
 namespace paxos::sim::os {
 
@@ -30,7 +31,7 @@ std::string Trace::WithoutFolder(std::string_view text) const {
 void Trace::Add(Time now, std::uint64_t number, std::string_view bytes) {
   hash_.Add(static_cast<std::uint64_t>(now.time_since_epoch().count()));
   hash_.Add(number);
-  hash_.Add(bytes);
+  hash_.Add(std::hash<std::string_view>{}(bytes));  // much faster for many bytes
 }
 
 }  // namespace paxos::sim::os

@@ -1,5 +1,8 @@
 #include "sim/real/realsim/ledgers.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <sstream>
 #include <thread>
 
@@ -29,34 +32,56 @@ struct Sum {
   }
 };
 
+// A call that begins with `w` waits for the next call.
 class MemoryLedger final : public ServiceMachine {
  public:
   explicit MemoryLedger(std::size_t state_bytes) : state_bytes_(state_bytes) {}
 
-  CallOutcome Apply(const CallContext& /*context*/, std::string_view call) override {
+  CallOutcome Apply(const CallContext& context, std::string_view call) override {
     sum_ = sum_.With(call);
-    return {sum_.Text()};
+    CallOutcome outcome{sum_.Text()};
+    if (waiting_.seq != 0) outcome.late.push_back({waiting_.session, waiting_.seq, sum_.Text()});
+    waiting_ = call.starts_with('w') ? Waiting{context.session, context.seq} : Waiting{};
+    if (waiting_.seq != 0) outcome.reply.reset();
+    return outcome;
+  }
+  std::vector<LateReply> OnCancel(const CallContext& /*context*/,
+                                  std::uint64_t /*target*/) override {
+    waiting_ = {};
+    return {};
+  }
+  std::vector<LateReply> OnSessionsEnd(const ApplyContext& /*context*/,
+                                       const std::vector<SessionId>& ended) override {
+    if (std::ranges::count(ended, waiting_.session) > 0) waiting_ = {};
+    return {};
   }
   [[nodiscard]] std::string Answer(std::string_view /*question*/) const override {
     return sum_.Text();
   }
-  [[nodiscard]] std::string Snapshot() const override { return SnapshotOfSum(sum_); }
+  [[nodiscard]] std::string Snapshot() const override {
+    std::string bytes =
+        fmt::format("{}{} {} ", sum_.Text(), waiting_.session.value(), waiting_.seq);
+    for (const std::string once = bytes; bytes.size() < state_bytes_;) bytes += once;
+    return bytes;
+  }
   Status Restore(std::string_view snapshot) override {
-    const Sum saved = Sum::Of(snapshot);
-    PAXOS_CHECK("LEDGER", snapshot == SnapshotOfSum(saved), snapshot.size());
-    sum_ = saved;
+    std::uint64_t session = 0;
+    std::istringstream(std::string(snapshot.substr(0, 100))) >> sum_.count >> sum_.hash >>
+        session >> waiting_.seq;
+    waiting_.session = SessionId{session};
+    PAXOS_CHECK("LEDGER", snapshot == Snapshot(), snapshot.size());
     return Status::Ok();
   }
 
  private:
-  [[nodiscard]] std::string SnapshotOfSum(const Sum& sum) const {
-    std::string bytes = sum.Text();
-    for (const std::string once = bytes; bytes.size() < state_bytes_;) bytes += once;
-    return bytes;
-  }
+  struct Waiting {
+    SessionId session{};
+    std::uint64_t seq = 0;  // 0: none
+  };
 
   const std::size_t state_bytes_;
   Sum sum_;
+  Waiting waiting_;
 };
 
 // It keeps the last calls, so that its database has pages to lose.
@@ -94,6 +119,7 @@ MachineTest<> DrawLedger(const Plan& plan) {
           .draw_call =
               [call_bytes_max, is_slow](Random& draws) {
                 std::string call = is_slow && draws.Chance(1, 50) ? "s" : "";
+                if (draws.Chance(1, 30)) call = "w";
                 call += std::to_string(draws.Next());
                 call.resize(std::max(call.size(), LogUniform(draws, 16, call_bytes_max)), '.');
                 return call;

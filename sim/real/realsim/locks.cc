@@ -22,6 +22,9 @@ namespace {
 namespace locks = lockservice;
 using Words = std::vector<std::string>;
 
+// Each counts as a group, so that each must be granted after the faults. Clients wait for the
+// first.
+constexpr std::size_t kLocks = 2;
 constexpr const char* kClusterFile = "cluster.json";
 constexpr const char* kFirstClusterFile = "../tmp/cluster.json";
 
@@ -60,7 +63,7 @@ class LockServers final : public Deployment {
   explicit LockServers(World& world) : world_(world) {}
 
   [[nodiscard]] std::size_t servers() const override { return 3; }
-  [[nodiscard]] std::size_t groups() const override { return 1; }
+  [[nodiscard]] std::size_t groups() const override { return kLocks; }
   [[nodiscard]] History history() const override { return history_; }
 
   // ---- servers
@@ -97,15 +100,16 @@ class LockServers final : public Deployment {
   Status RunClient(std::size_t client) const override {
     Random random = world_.plan.chance.Of(Subject::kClient, static_cast<std::uint64_t>(::getpid()));
     while (!world_.is_closing) {
-      world_.OnAsking(client, 0);
+      world_.OnAsking(client, 0, false);
       const auto session =
           locks::Session::Open({.client = {.endpoints = Endpoints()},
                                 .ttl = milliseconds{random.Between(1'000, 10'000)}});
       if (!session) continue;
+      world_.OnAnswer(client, 0, false);
       while (!world_.is_closing && TakeTurn(client, **session, random))
-        std::this_thread::sleep_for(world_.DrawRest(random));
+        world_.Rest(client, 0, random);
     }
-    world_.OnAnswer(client, 0);
+    world_.clients[client].waits_since[0] = {};
     return Status::Ok();
   }
 
@@ -113,7 +117,8 @@ class LockServers final : public Deployment {
     std::optional<Finding> finding = JudgeHistory(history_);
     const OrderVerdict order = JudgeOrder(history_);
     if (!finding) finding = order.finding;
-    if (!finding && order.owed > 0) finding = {"INV-20", "the search for an order was given up"};
+    if (!finding && order.given_up > 0)
+      finding = {"INV-20", "the search for an order was given up"};
     if (finding) world_.Fail(finding->tag, finding->what);
   }
 
@@ -150,9 +155,12 @@ class LockServers final : public Deployment {
 
   // Takes a lock, holds it and gives it back, or only looks at it. False: the session is lost.
   bool TakeTurn(std::size_t client, locks::Session& session, Random& random) const {
-    const std::string name = "lock" + std::to_string(random.Below(2));
-    world_.OnAsking(client, 0);
-    if (random.Chance(1, 4)) {
+    const std::size_t lock = random.Below(kLocks);
+    const std::string name = "lock" + std::to_string(lock);
+    const bool is_question = world_.DrawIsQuestion(client, 0, random);
+    const Time asked = World::now();
+    world_.OnAsking(client, 0, is_question);
+    if (is_question) {
       const locks::Query query = locks::GetLock{name};
       const std::size_t deal = Begin(client, locks::ReadRequest{query});
       const Result<locks::ReadResult> read = session.ReadIndexed(query);
@@ -163,25 +171,28 @@ class LockServers final : public Deployment {
     const auto mode = random.Chance(1, 3) ? locks::AcquireMode::kTry : locks::AcquireMode::kWait;
     const locks::CallResult taken = Call(client, session, locks::Acquire{name, owner, mode});
     const auto* const granted = std::get_if<locks::Granted>(&taken);
-    if (granted == nullptr) return !std::holds_alternative<locks::CallError>(taken);
-    Hold(client, session, {client, name, granted->token.value()}, random);
-    world_.OnAsking(client, 0);
+    if (const auto* const error = std::get_if<locks::CallError>(&taken))
+      return error->why == CallFailure::kTimedOut;
+    if (granted == nullptr) return true;
+    world_.groups[lock].called_at = std::max(world_.groups[lock].called_at, asked);
+    Hold(session, {client, name, granted->token.value()}, random);
+    world_.OnAsking(client, 0, false);
     return std::holds_alternative<locks::Released>(
         Call(client, session, locks::Release{name, owner, granted->token}));
   }
 
-  // The belief ends at the last moment at which the session has said that its locks are valid.
-  void Hold(std::size_t client, locks::Session& session, const Belief& belief,
-            Random& random) const {
+  // The client believes for as long as the session says that its locks are valid. That may be over
+  // when the grant arrives.
+  void Hold(locks::Session& session, Belief belief, Random& random) const {
+    belief.begin = belief.end = World::now();
+    if (session.remaining() <= Duration{}) return;
     std::size_t place = 0;
     {
       const os::InKernel in_kernel;
       place = history_.beliefs.size();
       history_.beliefs.push_back(belief);
     }
-    const Time begin = history_.beliefs[place].begin = history_.beliefs[place].end = World::now();
-    world_.OnAnswer(client, 0);
-    for (const Time until = begin + LogUniform(random, milliseconds{1}, seconds{3});
+    for (const Time until = belief.begin + LogUniform(random, milliseconds{1}, seconds{3});
          World::now() < until; std::this_thread::sleep_for(milliseconds{25})) {
       const Time before = World::now();
       if (session.remaining() > Duration{}) history_.beliefs[place].end = before;
@@ -211,11 +222,10 @@ class LockServers final : public Deployment {
     Deal& deal = history_.deals[place];
     deal.returned = World::now();
     NoteResult(result, deal);
-    if (deal.outcome == Outcome::kOpen) return;
-    world_.OnAnswer(client, 0);
+    if (std::holds_alternative<locks::CallError>(result)) return;
     const bool is_read = deal.deed == Deed::kGet;
+    world_.OnAnswer(client, 0, is_read);
     ++(is_read ? world_.counts.answers : world_.counts.calls);
-    if (!is_read) world_.groups[0].called_at = std::max(world_.groups[0].called_at, deal.invoked);
   }
 
   World& world_;

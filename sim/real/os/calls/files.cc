@@ -61,7 +61,9 @@ int Resize(int fd, const OpenFile& file, long size) {
 
 int SyncFile(int fd) {
   const auto* const file = DescriptionOf<OpenFile>(fd);
-  return file == nullptr ? 0 : CallersDisk().Sync(*std::shared_ptr(file->inode), fd);
+  const std::shared_ptr<Inode> inode =
+      file != nullptr ? file->inode : CallersDisk().DirectoryOf(fd);  // as from dirfd
+  return inode == nullptr ? 0 : CallersDisk().Sync(*inode, fd);
 }
 
 int FlagsOfMode(std::string_view mode) {
@@ -113,6 +115,7 @@ int openat(int directory, const char* path, int flags, ...) {
   const mode_t mode = va_arg(arguments, mode_t);
   va_end(arguments);
   PAXOS_UNLESS_SIMULATED(openat, directory, path, flags, mode);
+  if ((flags & O_TMPFILE) == O_TMPFILE) return WithErrno(-EOPNOTSUPP);  // as some file systems say
   if (std::strcmp(path, "/dev/urandom") == 0 || std::strcmp(path, "/dev/random") == 0)
     return WithErrno(NewDescriptor(OpenChance(), flags));
   return OpenWith(directory, path, flags,
@@ -132,11 +135,14 @@ int __open_2(const char* path, int flags) { return open(path, flags, 0); }    //
 int __open64_2(const char* path, int flags) { return open(path, flags, 0); }  // NOLINT
 int creat(const char* path, mode_t mode) { return open(path, O_WRONLY | O_CREAT | O_TRUNC, mode); }
 
-int mkstemp(char* pattern) {
-  if (!IsSimulated()) return PAXOS_REAL(mkstemp)(pattern);
+int mkostemp(char* pattern, int flags) {
+  if (!IsSimulated()) return PAXOS_REAL(mkostemp)(pattern, flags);
   DrawName(pattern);
-  return open(pattern, O_RDWR | O_CREAT | O_EXCL, 0600);
+  return open(pattern, flags | O_RDWR | O_CREAT | O_EXCL, 0600);
 }
+int mkostemp64(char* pattern, int flags) { return mkostemp(pattern, flags); }
+int mkstemp(char* pattern) { return mkostemp(pattern, 0); }
+int mkstemp64(char* pattern) { return mkostemp(pattern, 0); }
 
 FILE* fopen(const char* path, const char* mode) {
   PAXOS_UNLESS_SIMULATED(fopen, path, mode);
@@ -213,10 +219,18 @@ int posix_fallocate(int fd, off_t offset, off_t count) {
   return offset + count <= facts.st_size || ftruncate(fd, offset + count) == 0 ? 0 : errno;
 }
 
+int posix_fallocate64(int fd, off64_t offset, off64_t count) {
+  return posix_fallocate(fd, offset, count);
+}
+
 // A file system need not have these three, so their callers have another way.
 int fallocate(int fd, int mode, off_t offset, off_t count) {
   PAXOS_UNLESS_SIMULATED(fallocate, fd, mode, offset, count);
   return WithErrno(-EOPNOTSUPP);
+}
+
+int fallocate64(int fd, int mode, off64_t offset, off64_t count) {
+  return fallocate(fd, mode, offset, count);
 }
 
 ssize_t sendfile(int to, int from, off_t* offset, size_t count) noexcept {

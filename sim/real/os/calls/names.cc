@@ -95,6 +95,9 @@ int renameat2(int from_directory, const char* from, int to_directory, const char
     return WithErrno(-EXDEV);
   if (MayName(new_place, 0) != 0 || renameat2(from_directory, from, to_directory, to, flags) != 0)
     return -1;
+  const bool was_made_by_a_simulated_call =
+      old_place.directory == nullptr || old_place.Find() != nullptr;
+  PAXOS_CHECK("UNREPLACED", was_made_by_a_simulated_call, old_place.name);
   CallingMachine().disk->OnNamed(
       {{old_place, (flags & RENAME_EXCHANGE) != 0 ? new_place.Find() : nullptr},
        {new_place, old_place.Find()}});
@@ -109,12 +112,18 @@ int rename(const char* from, const char* to) noexcept {
   return renameat2(AT_FDCWD, from, AT_FDCWD, to, 0);
 }
 
-int link(const char* from, const char* to) noexcept {
-  PAXOS_UNLESS_SIMULATED(link, from, to);
-  const Place place = PlaceOf(AT_FDCWD, to);
-  if (MayName(place, 1) != 0 || link(from, to) != 0) return -1;
-  CallingMachine().disk->OnNamed({{place, PlaceOf(AT_FDCWD, from).Find()}});
+int linkat(int from_directory, const char* from, int to_directory, const char* to,
+           int flags) noexcept {
+  PAXOS_UNLESS_SIMULATED(linkat, from_directory, from, to_directory, to, flags);
+  const Place place = PlaceOf(to_directory, to);
+  if (MayName(place, 1) != 0 || linkat(from_directory, from, to_directory, to, flags) != 0)
+    return -1;
+  CallingMachine().disk->OnNamed({{place, PlaceOf(from_directory, from).Find()}});
   return 0;
+}
+
+int link(const char* from, const char* to) noexcept {
+  return linkat(AT_FDCWD, from, AT_FDCWD, to, 0);
 }
 
 int symlink(const char* target, const char* path) noexcept {
