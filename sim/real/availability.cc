@@ -10,6 +10,7 @@ namespace {
 constexpr Duration kOverdue = seconds{3};
 // After so long without a fault, each voter has been heard, and has what the others have.
 constexpr Duration kEndsDoubt = seconds{10};
+constexpr Duration kRemoves = seconds{1};  // a voter, unless the group refuses
 constexpr Duration kSettles = seconds{2};
 
 bool IsImpaired(const Server& server) { return server.impairments > 0 || server.is_damaged; }
@@ -50,7 +51,9 @@ void Availability::CheckClient(const ClientUnit& client) {
   for (std::size_t i = 0; i < world_.groups.size(); ++i) {
     const Group& group = world_.groups[i];
     if (!MustServe(group)) continue;
-    is_overdue_ = is_overdue_ || group.called_at < group.shrunk_at;
+    const bool is_shrinking =
+        group.shrunk_since && group.called_at < *group.shrunk_since + kRemoves;
+    is_overdue_ = is_overdue_ || (is_shrinking && std::ranges::any_of(world_.servers, IsImpaired));
     const Waits& waits = client.waits_since[i];
     if (!waits.Longest()) continue;
     const Duration waited = World::now() - std::max(*waits.Longest(), world_.disturbed_at);

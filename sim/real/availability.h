@@ -19,9 +19,9 @@ class Availability {
 
   // Several times a second.
   void Check();
-  // A client has waited for seconds, although it should be answered, or a group has taken no call
-  // since it lost a voter. The director then lets no fault begin or end, so that an outage shows,
-  // however short the faults were drawn.
+  // A client has waited for seconds, although it should be answered. Or a server is out, and a
+  // group has taken no call since the operator began to shrink it. The director then lets no fault
+  // begin or end, so that an outage shows, however short the faults were drawn.
   [[nodiscard]] bool IsOverdue() const { return is_overdue_; }
   // What a server had written before this time is chosen, and all voters have it.
   [[nodiscard]] Time settled_until() const { return settled_until_; }

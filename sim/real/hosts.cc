@@ -151,10 +151,8 @@ class Hosts final : public MachineDeployment {
     const auto remove = [=, this, &group](AdminClient& admin) {
       group.shrunk_since = group.shrunk_since.value_or(World::now());
       const Result<std::string> removed = admin.Remove(name, host);
-      if (!removed) return removed.error();
-      group.shrunk_at = World::now();
-      world_.Hit(RealMark::kGroupShrunk);
-      return Status::Ok();
+      if (removed) world_.Hit(RealMark::kGroupShrunk);
+      return StatusOf(removed);
     };
     const auto grow = [=, &group](AdminClient& admin) {
       const Result<service::Survey> survey = admin.TakeSurvey();

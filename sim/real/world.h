@@ -79,8 +79,6 @@ struct Group {
   Time called_at{};
   // Since when the operator may have left it with two voters.
   std::optional<Time> shrunk_since{};
-  // When the operator last removed a voter.
-  Time shrunk_at{};
 };
 
 struct Counts {
