@@ -80,10 +80,14 @@ void Director::RunFaults() {
   while (!world_.violation && (injector_.now() < Time{plan.noise} || availability_.IsOverdue())) {
     const Time before = World::now();
     Step();
+    world_.is_rush = false;
     if (availability_.IsOverdue()) continue;
     injector_.Advance(World::now() - before);
     for (; !world_.violation && next != plan.faults.end() && next->at <= injector_.now(); ++next)
       Begin(*next);
+    // So that the last blocks have votes that no anchor or peer has noted yet.
+    world_.is_rush = next != plan.faults.end() && next->at < Time{plan.noise} &&
+                     next->what == FaultClass::kDamage && next->at < injector_.now() + seconds{1};
   }
 }
 
@@ -127,7 +131,9 @@ void Director::Damage(const Fault& fault) {
     if (!hits_all && &each != &victim) continue;
     supervisor_.PowerOff(each, random.Chance(1, 2) ? os::Unsynced::kLost : os::Unsynced::kKept,
                          random.Next());
-    each.starts_at = World::now() + DurationBetween(random, {}, seconds{1});
+    // Those that have the most often come last, but within the time that the others wait [N2].
+    const bool is_late = &each != &victim && each.impairments == 0 && random.Chance(2, 3);
+    each.starts_at = World::now() + DurationBetween(random, {}, seconds{is_late ? 4 : 1});
   }
   if (hits_all) world_.Hit(RealMark::kBlackout);
   injector_.EndAll();

@@ -14,10 +14,14 @@ void Tell(const Unit& unit, std::string_view what, Duration span) {
   World::Say(fmt::format("{} {}, for {} ms", unit.name(), what, span / milliseconds{1}));
 }
 
-bool ImpairsOneServer(FaultClass fault) {
+bool IsClogForGood(const Fault& fault) {
+  return fault.what == FaultClass::kClog && fault.Pick(0, 2) == 0;
+}
+
+bool ImpairsOneServer(const Fault& fault) {
   using enum FaultClass;
   constexpr std::array kOthers = {kHarshCrash, kSuspend, kClients, kDrift, kLoss};
-  return std::ranges::count(kOthers, fault) == 0;
+  return std::ranges::count(kOthers, fault.what) == 0 && !IsClogForGood(fault);
 }
 
 }  // namespace
@@ -77,7 +81,7 @@ void Injector::Begin(const Fault& fault) {
   const auto is_another = [&](const Server& each) {
     return &each != &server && each.impairments > 0;
   };
-  if (world_.plan.spares_a_majority && ImpairsOneServer(fault.what) &&
+  if (world_.plan.spares_a_majority && ImpairsOneServer(fault) &&
       std::ranges::any_of(world_.servers, is_another))
     return;
   switch (fault.what) {
@@ -116,7 +120,7 @@ void Injector::Begin(const Fault& fault) {
         if (random.Chance(1, 3)) socket->Reset();
       return After({}, [] {});
     case FaultClass::kClog:
-      return Clog(server, fault);
+      return IsClogForGood(fault) ? Silence(server, fault) : Clog(server, fault);
     case FaultClass::kStrangers:
       return PassAddressOn(server, fault);
     case FaultClass::kDiskStall:
@@ -298,25 +302,34 @@ void Injector::ChangeLinks(Server& server, const Fault& fault) {
   });
 }
 
-// A proxy stalls some connections, each in one direction. Others and later ones work, so a stalled
-// connection impairs nobody.
+// A proxy takes all that the server's connections carry in one direction, and never passes it on.
+// Later connections work, so this impairs nobody.
+void Injector::Silence(const Server& server, const Fault& fault) {
+  const bool hits_input = fault.Pick(1, 3) > 0;
+  World::Say("connections " + std::string(hits_input ? "to " : "from ") + server.name() +
+             " go silent");
+  for (const auto& socket : os::kernel().network.ConnectionsOf(*server.machine))
+    if ((&socket->machine() == server.machine) == hits_input) socket->Hold();
+  world_.Hit(RealMark::kSilentConnection);
+  After({}, [] {});
+}
+
+// A proxy stalls some connections for a while, each in one direction.
 void Injector::Clog(Server& server, const Fault& fault) {
   os::Network& network = os::kernel().network;
-  const bool is_for_good = fault.Pick(0, 3) == 0;
   const auto random = std::make_shared<Random>(fault.choice);
-  const auto stall = [this, random, is_for_good](const std::shared_ptr<os::Socket>& socket) {
+  const auto stall = [this, random](const std::shared_ptr<os::Socket>& socket) {
     if (random->Chance(1, 2)) return;
     socket->Hold();
-    if (is_for_good) return;
     After(LogUniform(*random, milliseconds{200}, seconds{12}), [socket] { socket->Release(); });
   };
-  world_.Hit(is_for_good ? RealMark::kSilentConnection : RealMark::kLateBytes);
-  World::Say("connections of " + server.name() + (is_for_good ? " go silent" : " are held up"));
-  const bool resets = !is_for_good && fault.Pick(1, 2) == 0;  // so that there are new ones
+  world_.Hit(RealMark::kLateBytes);
+  World::Say("connections of " + server.name() + " are held up");
+  const bool resets = fault.Pick(1, 2) == 0;  // so that there are new ones
   for (const auto& socket : network.ConnectionsOf(*server.machine))
     resets ? socket->Reset() : stall(socket);
   After({}, [] {});
-  if (is_for_good || network.on_connection) return;
+  if (network.on_connection) return;
   // For a while, new connections are held up too, at once or after their first bytes.
   network.on_connection = [&server, stall, random](const std::shared_ptr<os::Socket>& socket) {
     if (!socket->Touches(*server.machine)) return;

@@ -24,8 +24,8 @@ constexpr std::uint64_t kVictims = 12;
 // Real servers take more CPU than the models of paxsim, so their faults go on for less long.
 constexpr int kShorterThanPaxsim = 4;
 
-// Operators mostly change members while something is wrong.
-void DrawReasonForChange(Random& random, const Plan& plan, Time at, std::vector<Fault>& faults) {
+// Members are mostly changed while a server is out. Damage matters most then.
+void DrawOutage(Random& random, const Plan& plan, Time at, std::vector<Fault>& faults) {
   std::vector<FaultClass> reasons;
   for (const FaultClass each : kThatPutOut)
     if (plan.classes.Has(each)) reasons.push_back(each);
@@ -39,16 +39,17 @@ std::vector<Fault> DrawFaults(Random random, const Plan& plan) {
   std::vector<Fault> faults;
   std::uint64_t victim = 0;
   for (Time at{DurationBetween(random, {}, seconds{6})}; at < Time{plan.noise};) {
-    const Fault fault{
-        at, kThatStrike.at(random.Below(kThatStrike.size())),
-        random.Next() / kVictims / 2 * kVictims + victim,
-        LogUniform(random, milliseconds{random.Chance(1, 4) ? 4000 : 100}, seconds{12})};
+    Fault fault{at, kThatStrike.at(random.Below(kThatStrike.size())),
+                random.Next() / kVictims / 2 * kVictims + victim,
+                LogUniform(random, milliseconds{random.Chance(1, 4) ? 4000 : 100}, seconds{12})};
     const bool ends_burst = random.Chance(1, 6);
     if (ends_burst || random.Chance(1, 3)) victim = random.Below(kVictims);
     const Duration pause = ends_burst ? DurationBetween(random, seconds{1}, seconds{7})
                                       : LogUniform(random, milliseconds{20}, seconds{2});
-    if (fault.what == kMembers && plan.classes.Has(kMembers))
-      DrawReasonForChange(random, plan, at, faults);
+    if ((fault.what == kMembers || fault.what == kDamage) && plan.classes.Has(fault.what)) {
+      DrawOutage(random, plan, at, faults);
+      if (fault.what == kDamage) fault.at = at += seconds{1};
+    }
     if (plan.classes.Has(fault.what)) faults.push_back(fault);
     if (plan.classes.Has(fault.what) || ends_burst) at += pause;
   }

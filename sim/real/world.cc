@@ -75,7 +75,7 @@ void World::Rest(std::size_t client, std::size_t group, Random& random) const {
   const Time end = now() + DrawRest(client, group, random);
   do {
     std::this_thread::sleep_for(std::min<Duration>(end - now(), milliseconds{500}));
-  } while (now() < end && !have_faults_ended);
+  } while (now() < end && !is_rush && !have_faults_ended);
 }
 
 Duration World::DrawRest(std::size_t client, std::size_t group, Random& random) const {
@@ -83,10 +83,13 @@ Duration World::DrawRest(std::size_t client, std::size_t group, Random& random) 
   const auto spell = static_cast<std::uint64_t>(now().time_since_epoch() / kSpell);
   const std::uint64_t mood = plan.chance.KeyOf(Subject::kWorkload, spell) % 8;
   const Duration usual = milliseconds{80} * static_cast<int>(clients.size());
+  if (is_rush) return Exponential(random.Next(), usual / 8);
   if (clients[client].waits_since[group].Longest()) return Exponential(random.Next(), usual);
   const bool is_slow_client =
       client > 0 && plan.chance.Of(Subject::kClient, 0, client).Chance(1, 2);
-  const bool is_slow_group = group > 0 && plan.chance.Of(Subject::kClient, 1, group).Chance(1, 2);
+  // Only blocks that all groups have left behind may be damaged at will.
+  const bool is_slow_group = group > 0 && !plan.classes.Has(FaultClass::kDamage) &&
+                             plan.chance.Of(Subject::kClient, 1, group).Chance(1, 2);
   if (is_slow_group) return DurationBetween(random, {}, 3 * kSpell);
   if (is_slow_client) return DurationBetween(random, {}, kSpell / 2);
   const Duration rest = Exponential(random.Next(), mood == 0 ? usual / 6 : usual);

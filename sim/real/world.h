@@ -122,6 +122,7 @@ struct World {
   std::vector<Group> groups;
   Server* last_leader = nullptr;  // that has begun to lead some group
   bool is_founded = false;
+  bool is_rush = false;  // all clients are busy
   bool have_faults_ended = false;
   bool is_closing = false;  // clients are to end
   Time disturbed_at{};      // when a fault last began or ended
