@@ -11,6 +11,7 @@
 #include "sim/audit/mistakes.h"
 #include "sim/machine/folders.h"
 #include "sim/real/observed_machine.h"
+#include "sim/real/supervisor.h"
 
 namespace paxos::sim::real {
 namespace {
@@ -84,7 +85,7 @@ void MachineDeployment::OnVerdicts(Server& server,
     const bool is_wrong =
         verdict.state == ServerState::kForked || verdict.state == ServerState::kDiffering;
     if (!is_wrong && (!has_failed || server.is_damaged || server.is_stopping)) continue;
-    if (has_failed && server.may_end)
+    if (has_failed && MayEndFor(server, verdict.reason))
       world_.Hit(RealMark::kEndedByDisk);
     else
       world_.Fail("ENDED", "no fault explains why the replica of " + group + " on " +

@@ -3,7 +3,10 @@
 #include <sys/wait.h>
 
 #include <algorithm>
+#include <array>
+#include <cerrno>
 #include <csignal>
+#include <system_error>
 
 #include "net/service/program/exit_code.h"
 #include "sim/real/os/guard.h"
@@ -22,6 +25,15 @@ std::string WordsOnEnd(const os::Process& process) {
 int ExitCodeOf(const Status& status) {
   if (!status.ok()) World::Say(status.ToString());
   return status.ok() ? 0 : 1;
+}
+
+// LevelDB tells of a failure in its background only at the next write, which may come much later.
+bool MayEndFor(const Server& server, std::string_view reason) {
+  const auto is_quoted = [reason](int error) {
+    return reason.find(std::generic_category().message(error)) != std::string_view::npos;
+  };
+  return server.may_end || (reason.find("write batch") != std::string_view::npos &&
+                            std::ranges::any_of(std::array{EIO, ENOSPC, EMFILE}, is_quoted));
 }
 
 bool CheckNoCrash(World& world, const os::Process& process) {
@@ -109,7 +121,7 @@ void Supervisor::OnEnded(Server& server, const os::Process& process) {
   if (server.is_damaged) {
     if (++server.failed_starts >= kFailedStartsMax && server.disk != Server::Disk::kNew)
       ReplaceDisk(server);
-  } else if (server.may_end) {
+  } else if (MayEndFor(server, process.last_line)) {
     world_.Hit(RealMark::kEndedByDisk);
   } else {
     world_.Fail("ENDED", "although its disk is whole, " + WordsOnEnd(process));

@@ -36,6 +36,8 @@ class Supervisor {
 
 // For the `main` of a process: says what has failed, and gives the exit code 0 or 1.
 int ExitCodeOf(const Status& status);
+// Whether a fault of its disk explains that a replica of this server ends for this reason.
+bool MayEndFor(const Server& server, std::string_view reason);
 // Fails the run, unless the process has ended by itself and not for a bug.
 bool CheckNoCrash(World& world, const os::Process& process);
 

@@ -1,7 +1,5 @@
 #include "sim/real/realsim/ledgers.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <sstream>
 #include <thread>
@@ -59,8 +57,8 @@ class MemoryLedger final : public ServiceMachine {
     return sum_.Text();
   }
   [[nodiscard]] std::string Snapshot() const override {
-    std::string bytes =
-        fmt::format("{}{} {} ", sum_.Text(), waiting_.session.value(), waiting_.seq);
+    std::string bytes = sum_.Text() + std::to_string(waiting_.session.value()) + " " +
+                        std::to_string(waiting_.seq) + " ";
     for (const std::string once = bytes; bytes.size() < state_bytes_;) bytes += once;
     return bytes;
   }
