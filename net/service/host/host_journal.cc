@@ -96,7 +96,12 @@ Status HostJournal::Outcome() const {
   const Result<std::vector<std::string>> groups = directory_.List();
   if (!groups) return groups.error();
   for (const std::string& group : *groups) {
-    if (journal_->SharesOf(ClusterIdOf(group)).empty()) continue;
+    // A crash may have left the share of a replica that was set aside. The next start drops it.
+    const auto is_needed = [&](const auto& each) {
+      const Result<storage::Identity> identity = IdentityOf(group);
+      return !identity || identity->node == each.second.node;
+    };
+    if (std::ranges::none_of(journal_->SharesOf(ClusterIdOf(group)), is_needed)) continue;
     return {ErrorCode::kIo,
             "group " + group + " could not be flushed, so its directory still needs " +
                 directory_.JournalPath() + ". The next start or Host::FlushJournal tries again"};

@@ -258,6 +258,20 @@ TEST_F(HostJournalTest, ARefusedDeletionKeepsTheShare) {
   EXPECT_EQ(StartAndAdd("one"), "4");
 }
 
+TEST_F(HostJournalTest, TheShareOfAFormerReplicaDoesNotSpoilAStop) {
+  FoundGroup("three", "abc");
+  ASSERT_EQ(Add('a', "three"), "1");
+  Crash();
+  fs::remove_all(host_ / "groups/three");
+  for (const char host : {'b', 'c'}) ASSERT_EQ(StartGroup(host, "three"), Status::Ok());
+  ASSERT_EQ(Keep('a', "three",
+                 HostOf('a').Join("three", {.servers = ClientAddress('b'), .replaces = "a"},
+                                  std::make_unique<Tally>(), options_)),
+            Status::Ok());
+  HostOf('a').Stop();
+  EXPECT_EQ(HostOf('a').Wait(), Status::Ok());
+}
+
 TEST_F(HostJournalTest, AStopThatCannotFreeADirectorySaysSo) {
   EXPECT_EQ(StartAndAdd("one"), "4");
   fs::create_directory(one_ / "identity.new");
