@@ -120,7 +120,7 @@ class CommandLine {
   void AddFuzz() {
     CLI::App& fuzz = *app_.add_subcommand("fuzz", "many seeds");
     fuzz.add_option("--seeds", fuzz_.seeds, "how many")
-        ->check(CLI::PositiveNumber)
+        ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1'000'000'000}))
         ->capture_default_str();
     fuzz.add_option("--first,--start", fuzz_.first, "the first one")->capture_default_str();
     AddJobs(fuzz, fuzz_.jobs);
