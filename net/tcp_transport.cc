@@ -266,6 +266,7 @@ void TcpTransport::OnConfirmed(NodeId id, const Hello& theirs) {
   peer.refusal = Status::Ok();
   peer.late_warning.reset();
   peer.troubles.Forget();
+  peer.failed_dials.Forget();
   outbox_.spares().Reconsider();
   table_.events->OnPeerLevels(id, theirs.levels);
   if (theirs.version && !table_.removed.contains(id)) table_.events->OnPeerVersion(*theirs.version);
@@ -319,7 +320,7 @@ void TcpTransport::OnDialRefused(NodeId id, DialFailure how, const Status& why) 
   refusals_.OnDialRefused(id, how, why);
 }
 void TcpTransport::OnDialUnanswered(NodeId id, const Status& why) {
-  refusals_.NoteTrouble(id, why);
+  refusals_.OnDialUnanswered(id, why);
 }
 void TcpTransport::OnTurnedDown(const HelloRefused& refused) {
   static_cast<void>(installation_.NoteIfStranger(refused.by));

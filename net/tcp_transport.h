@@ -66,7 +66,7 @@ class PeerEvents {
   virtual void OnHelloRefused(NodeId peer, const Status& why) = 0;
   // For logs: no link to `peer` for any other reason: it cannot be reached, its name is not known,
   // it has not dialed this node, or the link ended. Told once for each reason, until there is a
-  // link.
+  // link. A reason for which only one dial has failed is not told.
   virtual void OnUnreachable(NodeId /*peer*/, const Status& /*why*/) {}
   // For logs: who came to the peers' port was refused, and is no peer that lacks a link. Told once
   // for each host and reason, and again after an hour without it; port checks are not told.

@@ -36,6 +36,7 @@ struct Peer {
   bool is_up = false;  // both sides have accepted each other's hello, and the owner knows
   Status refusal{};    // the last one since there was a link; ok = none
   News troubles{kTroubleMemory};          // told since there was a link
+  News failed_dials{kTroubleMemory};      // their reasons since there was a link, told or not
   std::unique_ptr<Timer> late_warning{};  // of a refused hello that may only have come late
 };
 

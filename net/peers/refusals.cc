@@ -77,6 +77,13 @@ void Refusals::OnDialRefused(NodeId id, DialFailure how, const Status& why) {
   NoteRefusal(id, why);
 }
 
+// A healthy peer resets one connection as it stops, or as it ends its start (net/starting.h). So a
+// reason is told only when a second dial fails for it.
+void Refusals::OnDialUnanswered(NodeId id, const Status& why) {
+  const bool is_first = table_.peers.at(id).failed_dials.Hear(Now(), why.ToString());
+  if (!is_first) NoteTrouble(id, why);
+}
+
 // [N1] A node that is not listed has a say only if it knows of newer members: this disk may have
 // been rolled back to before it joined. One that was removed has none, whatever it claims to know.
 // A peer that has a link has merely dialed for somebody else.

@@ -26,6 +26,7 @@ class Refusals {
   void OnGreetingFailed(const std::string& remote, const Status& why);
   void OnHelloRefused(const Hello& theirs, const Status& why);
   void OnDialRefused(NodeId id, DialFailure how, const Status& why);
+  void OnDialUnanswered(NodeId id, const Status& why);
   void OnTurnedDown(const Hello& ours, const HelloRefused& refused);
   void OnRefusedBy(NodeId id, const Status& why);
   // There is no link for another reason than a refusal.

@@ -1,5 +1,6 @@
 // What a transport tells of peers without a link, for its operator's log.
 #include <gtest/gtest.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include <functional>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "net/peers/hello.h"
+#include "net/socket.h"
 #include "net/tcp_transport.h"
 #include "tests/net/loopback.h"
 
@@ -78,6 +80,17 @@ TEST_F(PeerTroubleTest, APeerThatRefusesConnectionsIsToldOnceWithItsAddress) {
   const Host one(runtime, OptionsOf(1, 2, {"127.0.0.1", kNobodyThere}));
   ASSERT_TRUE(RunDials(one, 10));
   EXPECT_EQ(one.troubles, std::vector<std::string>{"127.0.0.1:1: Connection refused"});
+}
+
+TEST_F(PeerTroubleTest, TheResetAtTheEndOfAPeersStartIsNotTold) {
+  const int starting = *Listen({"127.0.0.1", 0}, 1);
+  const Host one(runtime, OptionsOf(1, 2, {"127.0.0.1", PortOf(starting)}));
+  pollfd dialed{.fd = starting, .events = POLLIN, .revents = 0};
+  ASSERT_TRUE(Run([&] { return ::poll(&dialed, 1, 0) == 1; }));
+  ::close(starting);
+  ASSERT_TRUE(RunDials(one, 5));
+  ASSERT_EQ(one.troubles.size(), 1U);
+  EXPECT_TRUE(one.troubles[0].ends_with("Connection refused")) << one.troubles[0];
 }
 
 // No name server is asked about a label of 64 letters.
