@@ -25,15 +25,14 @@ Doubt Doubt::AfterUncleanStop() {
   return doubt;
 }
 
-// The lost votes may have promoted a read replica, and chosen more with it. Another voter's promise
-// would show that, but a sole voter has nobody to ask.
+// The lost votes may have added a voter, and chosen more with it. Another voter's promise would
+// show that, but a sole voter has nobody to ask.
 bool Doubt::IsNeedless(const ReplicaView& view) const {
   const auto may_vote = [&](NodeId node) {
     return !view.configurations().newest().IsReadReplica(node);
   };
-  const auto& members = view.everyone().voters();
   return is_limited() && view.voters().Lists(view.self()) &&
-         (members.size() <= 2 || std::ranges::count_if(members, may_vote) == 1);
+         std::ranges::count_if(view.everyone().voters(), may_vote) == 1;
 }
 
 bool Doubt::Forbids(const Message& message) {

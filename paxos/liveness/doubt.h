@@ -40,7 +40,7 @@
 //    quorum of each configuration in which it accepts anything. A node whose log ended in a bad
 //    record promises no partial ballot, or its lost vote could be outbid while the holders are
 //    away.
-//  - With at most two members there is no doubt, since every quorum includes the other one.
+//  - A sole voter has no doubt, since it has nobody to ask.
 #pragma once
 
 #include <algorithm>
@@ -72,7 +72,7 @@ class Doubt {
   // The default is the doubt after a bad record.
   static Doubt AfterUncleanStop();
   [[nodiscard]] bool is_limited() const { return absences_.has_value(); }
-  // Limited doubt in a cluster of one or two. Ask only once the log is replayed.
+  // Limited doubt of a sole voter. Ask only once the log is replayed.
   [[nodiscard]] bool IsNeedless(const ReplicaView& view) const;
 
   // It asks for a vote, or for a promise that somebody could lead with.

@@ -175,6 +175,7 @@ class UncleanStopTest : public DoubtTest {
     disk.chosen_prefix = disk.forgotten = disk.snapshot.mark = S(7);
     disk.snapshot.members.configurations = configurations;
     replica_.emplace(options, disk, now_);
+    replica_->OnPeerLevels(n3, options.levels);
     Wait(options.election_timeout_max);
   }
 
@@ -247,14 +248,24 @@ TEST_F(UncleanStopTest, N2_NeedsAQuorumOfTheVotersOfAnAcceptedChange) {
   EXPECT_TRUE(replica_->IsRecovering());
 }
 
-TEST_F(UncleanStopTest, N2_AClusterOfOneOrTwoDoesNotWait) {
-  for (const Membership& members : {Membership({n2}), Membership({n1, n2})}) {
-    ReplicaOptions options = options_;
-    options.membership = members;
-    replica_.emplace(options, DurableState{.was_interrupted = true}, now_);
-    Campaign();
-    EXPECT_TRUE(Sent<Prepare>(n2));
-  }
+TEST_F(UncleanStopTest, N2_ASoleVoterDoesNotWait) {
+  ReplicaOptions options = options_;
+  options.membership = Membership({n2});
+  replica_.emplace(options, DurableState{.was_interrupted = true}, now_);
+  Campaign();
+  EXPECT_TRUE(Sent<Prepare>(n2));
+}
+
+TEST_F(UncleanStopTest, N2_OneOfTwoVotersWaitsForAThirdThatItsLostVotesHaveAdded) {
+  RestartWith({{.version = 1, .from = S(1), .members = {{n1}, {n2}}}});
+  Hear(n1, PreVoteReply{Last<PreVote>().ballot, B(1, 2)});
+  const Configuration three{.version = 3, .members = {{n1}, {n2}, {n3}}};
+  const SharedEntry changing{Entry{B(1, 2), {}, {ConfigurationCommand(three)}}};
+  ASSERT_TRUE(Sent<Prepare>(n1));
+  Hear(n1, Promise{.ballot = Last<Prepare>().ballot,
+                   .chosen_prefix = S(7),
+                   .accepted = {{S(8), B(1, 2), changing}}});
+  EXPECT_TRUE(replica_->IsRecovering());
 }
 
 TEST_F(UncleanStopTest, N2_TwoVotersRecoverIfTheyMayHavePromotedAReadReplica) {
@@ -270,14 +281,15 @@ TEST_F(UncleanStopTest, N2_TwoVotersRecoverIfTheyMayHavePromotedAReadReplica) {
 }
 
 TEST_F(UncleanStopTest, N2_StopsFetchingWhenItsDoubtTurnsOutNeedless) {
-  Configuration before{.version = 1, .from = S(1), .members = {{n1}, {n2}}};
+  Configuration before{.version = 1, .from = S(1), .members = {{n1}, {n2}, {n3}}};
   before.members[1].role = MemberRole::kLearner;
-  RestartWith({before, {.version = 2, .from = S(9), .members = {{n1}, {n2}}}});
-  ASSERT_TRUE(Sent<FetchChosen>(n1));
-  Hear(n1, ChosenRange{{{S(8), entry_}}});
+  before.members[2].role = MemberRole::kReadReplica;
+  RestartWith({before, {.version = 2, .from = S(9), .members = {{n2}, before.members[2]}}});
+  ASSERT_TRUE(Sent<FetchChosen>(n3));
+  Hear(n3, ChosenRange{{{S(8), entry_}}});
   for (int i = 0; i < 4; ++i) Wait(options_.election_timeout_max);
   EXPECT_FALSE(replica_->IsRecovering());
-  EXPECT_FALSE(Sent<FetchChosen>(n1));
+  EXPECT_FALSE(Sent<FetchChosen>(n3));
 }
 
 }  // namespace paxos::values::doubt_test
