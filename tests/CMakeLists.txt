@@ -158,7 +158,7 @@ target_compile_options(root_test PRIVATE -O1)
 # The simulated operating system replaces much of the C library, so its tests are a program of their own.
 if(TARGET realsim)
   file(GLOB sources CONFIGURE_DEPENDS realsim/*.cc)
-  quorate_test(realsim_test LABEL unit-ci SOURCES ${sources} LINK quorate::realsim)
+  quorate_test(realsim_test LABEL unit-ci SOURCES ${sources} LINK quorate::realsim quorate::lockservice)
   quorate_link_first(realsim_test quorate_paxos quorate_storage quorate_net quorate_service)
   add_dependencies(realsim_test realsim)
 endif()

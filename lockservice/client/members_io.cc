@@ -8,6 +8,7 @@
 #include "lockservice/client/members/link_io.h"
 #include "lockservice/member_rules.h"
 #include "net/server_walk.h"
+#include "net/service/shortage.h"
 
 namespace lockservice {
 namespace {
@@ -174,11 +175,19 @@ class LeaderSearch {
   std::list<MembersLink> links_;  // in the order of the walk
 };
 
-paxos::Result<MembersResult> ListingBy(const MembersCall& call, LeaderSearch::Whom whom) {
+paxos::Result<MembersResult> ListingBy(const MembersCall& call, LeaderSearch::Whom whom) try {
   LeaderSearch search(call);
   const paxos::Result<MembersLink*> link = search.Find(whom);
   if (!link.has_value()) return link.error().WithoutEffect();
   return *(*link)->answer<MembersResult>();
+} catch (const std::system_error& error) {
+  return paxos::service::detail::StatusOfShortage("ask the cluster", error).WithoutEffect();
+}
+
+paxos::Result<ChangeResult> RepeatAtLeader(const MembersCall& call, RequestBody request) try {
+  return LeaderSearch(call).Repeat(std::move(request));
+} catch (const std::system_error& error) {
+  return paxos::service::detail::StatusOfShortage("ask the cluster", error);
 }
 
 }  // namespace
@@ -198,11 +207,11 @@ paxos::Result<MembersResult> AskServerForMembers(const MembersCall& call) {
 paxos::Result<ChangeResult> ChangeMembers(const MembersCall& call,
                                           const paxos::MemberChange& change) {
   if (Status valid = ValidateChange(change); !valid.ok()) return valid.WithoutEffect();
-  return LeaderSearch(call).Repeat(ChangeMembersRequest{{}, change});
+  return RepeatAtLeader(call, ChangeMembersRequest{{}, change});
 }
 
 paxos::Result<ChangeResult> HandOver(const MembersCall& call, paxos::NodeId to) {
-  return LeaderSearch(call).Repeat(HandOverRequest{{}, to});
+  return RepeatAtLeader(call, HandOverRequest{{}, to});
 }
 
 }  // namespace lockservice

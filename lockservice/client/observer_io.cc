@@ -5,6 +5,7 @@
 #include "lockservice/client/deadline_io.h"
 #include "lockservice/client/session_thread_io.h"
 #include "net/address.h"
+#include "net/service/shortage.h"
 
 namespace lockservice {
 
@@ -52,9 +53,17 @@ Status Observer::ValidateOptions(const SessionOptions& options) {
   return Status::Ok();
 }
 
-paxos::Result<std::unique_ptr<Observer>> Observer::Open(SessionOptions options) {
+paxos::Result<std::shared_ptr<SessionThread>> Observer::MakeThread(SessionOptions options) try {
   if (Status valid = ValidateOptions(options); !valid.ok()) return valid.WithoutEffect();
-  return std::unique_ptr<Observer>(new Observer(SessionThread::Make(std::move(options))));
+  return SessionThread::Make(std::move(options));
+} catch (const std::system_error& error) {
+  return paxos::service::detail::StatusOfShortage("start the client", error).WithoutEffect();
+}
+
+paxos::Result<std::unique_ptr<Observer>> Observer::Open(SessionOptions options) {
+  const auto thread = MakeThread(std::move(options));
+  if (!thread) return thread.error();
+  return std::unique_ptr<Observer>(new Observer(*thread));
 }
 
 Observer::~Observer() { thread_->Stop(); }

@@ -68,6 +68,8 @@ class Observer {
 
  protected:
   static paxos::Status ValidateOptions(const SessionOptions& options);
+  // Fails for bad options, and if the process has no descriptor or thread left.
+  static paxos::Result<std::shared_ptr<SessionThread>> MakeThread(SessionOptions options);
   explicit Observer(std::shared_ptr<SessionThread> thread) : thread_(std::move(thread)) {}
 
   const std::shared_ptr<SessionThread> thread_;

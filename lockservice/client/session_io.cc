@@ -31,16 +31,16 @@ bool MayTakeALock(const Operation& operation) {
 }  // namespace
 
 paxos::Result<std::unique_ptr<Session>> Session::Open(SessionOptions options) {
-  if (Status valid = ValidateOptions(options); !valid.ok()) return valid.WithoutEffect();
-  const auto thread = SessionThread::Make(std::move(options));
-  return FinishOpen(thread, thread->Call(Opening(thread->options())));
+  const auto thread = MakeThread(std::move(options));
+  if (!thread) return thread.error();
+  return FinishOpen(*thread, (*thread)->Call(Opening((*thread)->options())));
 }
 
 void Session::StartOpen(SessionOptions options, const std::stop_token& cancel,
                         OnEnd<Opened> on_end) {
-  if (Status valid = ValidateOptions(options); !valid.ok())
-    return on_end([valid]() -> Opened { return valid.WithoutEffect(); });
-  const auto made = SessionThread::Make(std::move(options));
+  const auto tried = MakeThread(std::move(options));
+  if (!tried) return on_end([error = tried.error()]() -> Opened { return error; });
+  const std::shared_ptr<SessionThread>& made = *tried;
   auto on_answer = [thread = made, on_end = std::move(on_end)](
                        const detail::Delivery<CallResult>& answer) mutable {
     const CallResult result = answer();

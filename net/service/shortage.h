@@ -1,5 +1,5 @@
 // An event loop or a thread throws if the process has no descriptor or thread left for it. The
-// functions of a service that return errors return this one too.
+// functions of services and clients that return errors return this one too.
 #pragma once
 
 #include <string>

@@ -1,0 +1,70 @@
+// Functions that return errors do so too if the process runs out of descriptors, at any step.
+#include "lockservice/client/members_io.h"
+#include "lockservice/client/session_io.h"
+#include "net/service/admin.h"
+#include "net/service/client.h"
+#include "net/service/groups_client.h"
+#include "tests/realsim/scene.h"
+
+namespace paxos::sim::os::shortage_test {
+namespace {
+
+constexpr const char* kNobody = "10.0.0.1:7201";  // the simulated machine itself
+
+// Runs `call` with more and more descriptors. Returns the first other outcome than a shortage.
+template <class Call>
+std::string OutcomeOnceThereAreEnough(const Call& call) {
+  return Direct([&]() -> std::string {
+    Machine& machine = kernel().AddMachine("client");
+    for (machine.descriptors_max = 0; machine.descriptors_max < 64; ++machine.descriptors_max) {
+      std::string outcome = RunOn(machine, [&] {
+        const auto result = call();
+        if (result) return "ok";
+        return result.error().code() == ErrorCode::kOverloaded ? "shortage" : "no server";
+      });
+      if (outcome != "shortage") return machine.descriptors_max > 0 ? outcome : "it needs none";
+    }
+    return "there are never enough";
+  });
+}
+
+TEST(ShortageTest, TheClientsOfAServiceReturnAnError) {
+  const service::ClientOptions options{.servers = kNobody};
+  EXPECT_EQ(OutcomeOnceThereAreEnough([&] { return service::Client::Make(options); }), "ok");
+  EXPECT_EQ(
+      OutcomeOnceThereAreEnough([] { return service::GroupsClient::Make({.servers = kNobody}); }),
+      "ok");
+}
+
+TEST(ShortageTest, TheErrorNamesTheCause) {
+  const auto ask = [] {
+    const service::ClientOptions options{.servers = kNobody, .cluster = "0"};
+    for (const Status& each :
+         {service::Client::Make(options).error(), service::Verify(options).error(),
+          service::Backup(options, "backup").error()})
+      if (!each.message().ends_with("Too many open files")) return each.ToString();
+    return std::string("all say so");
+  };
+  EXPECT_EQ("all say so", Direct([&] {
+              Machine& machine = kernel().AddMachine("client");
+              machine.descriptors_max = 3;
+              return RunOn(machine, ask);
+            }));
+}
+
+TEST(ShortageTest, TheLockClientsReturnAnError) {
+  const lockservice::SessionOptions options{.client = {.endpoints = {kNobody}}};
+  EXPECT_EQ(OutcomeOnceThereAreEnough([&] { return lockservice::Observer::Open(options); }), "ok");
+  EXPECT_EQ(OutcomeOnceThereAreEnough([&] { return lockservice::Session::Open(options); }),
+            "no server");
+}
+
+TEST(ShortageTest, CallsAboutTheLockServersReturnAnError) {
+  const lockservice::MembersCall call{.endpoints = {kNobody}};
+  EXPECT_EQ(OutcomeOnceThereAreEnough([&] { return lockservice::AskMembers(call); }), "no server");
+  EXPECT_EQ(OutcomeOnceThereAreEnough([&] { return lockservice::HandOver(call, {}); }),
+            "no server");
+}
+
+}  // namespace
+}  // namespace paxos::sim::os::shortage_test
