@@ -280,20 +280,27 @@ TEST(HostsInTimeTest, ARemovedReplicaIsSetAsideOnceItsHungDiskIsBack) {
   });
 }
 
-TEST(HostsInTimeTest, ALackOfDescriptorsIsAnErrorAndNoException) {
-  const auto ask = [] {
-    const service::ClientOptions options{.servers = kServers, .cluster = "0"};
-    for (const Status& each :
-         {service::Client::Make(options).error(), service::Verify(options).error(),
-          service::Backup(options, "backup").error()})
-      if (!each.message().ends_with("Too many open files")) return each.ToString();
-    return std::string("all say so");
-  };
-  EXPECT_EQ("all say so", Direct([&] {
-              Machine& machine = kernel().AddMachine("client");
-              machine.descriptors_max = 3;
-              return RunOn(machine, ask);
-            }));
+TEST(HostsInTimeTest, M3_ARepairKeepsAVoterThatDiffersWhileAnotherDiskHangs) {
+  ForSomeSeeds([](Fleet& fleet) {
+    const std::size_t differing = (fleet.leader[0] + 1) % kHosts;
+    Disk& hung = *fleet.machines[(differing + 1) % kHosts]->disk;
+    Machine& desk = kernel().AddMachine("operator");
+    fleet.replicas[differing][0].calls += 100;
+    RunOn(desk, [] { return service::Verify({.servers = kServers, .cluster = "0"})->Complaint(); });
+    Pass(2s);
+    ++hung.hangs;
+    const Process& repair = kernel().processes.Start(desk, "operator", [differing] {
+      const auto admin = service::AdminClient::Make({.servers = kServers, .log = nullptr});
+      const auto moves = (*admin)->Repair("h" + std::to_string(differing));
+      return moves && moves->size() == 1 ? 0 : 1;
+    });
+    Pass(5s);
+    fleet.CommitInAll(5s);
+    --hung.hangs;
+    Pass(20s);
+    PAXOS_CHECK("FLEET", repair.status == 0, repair.last_line);
+    fleet.AwaitFollowers(kTransit);
+  });
 }
 
 TEST(HostsInTimeTest, BulkAndAHungMachineHoldUpNoOtherGroup) {

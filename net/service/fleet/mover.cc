@@ -1,7 +1,9 @@
 #include "net/service/fleet/mover.h"
 
+#include <algorithm>
 #include <thread>
 
+#include "net/service/admin.h"
 #include "net/service/fleet/plans.h"
 
 namespace paxos::service::detail {
@@ -147,6 +149,7 @@ Status Mover::MakeRoom(HostLink& target) {
     return RefuseSecondReplica();
   if (namesake != nullptr && IsVoterOrLeaving(*namesake)) {
     if (Status spared = CheckMajorityWithout(*namesake); !spared.ok()) return spared;
+    if (Status proven = ProveDisksWithout(*namesake); !proven.ok()) return proven;
   }
   return SetAside(target);
 }
@@ -239,6 +242,27 @@ Status Mover::CheckMajorityWithout(const MemberInfo& member) const {
   }
   return 2 * ready > voters ? Status::Ok()
                             : NotYet("without " + member.name + " it would lose its majority");
+}
+
+// [M3] A replica that differs still votes, and it stops before the leader hears of any change. An
+// idle disk that hangs looks ready, so the others first save their states, as for any comparison.
+Status Mover::ProveDisksWithout(const MemberInfo& member) const {
+  if (replica_->verdict.state != ServerState::kDiffering) return Status::Ok();
+  const Result<ClientOptions> options = surveyor_.OptionsOf(survey_, move_.group);
+  const Result<StateComparison> compared = options ? Verify(*options) : options.error();
+  if (!compared) return compared.error();
+  const auto is_voter = [&](const ComparedMember& each) {
+    const MemberInfo* const listed = MemberWithId(members_, each.node);
+    return listed != nullptr && listed->role == MemberRole::kVoter;
+  };
+  const auto has_saved = [&](const ComparedMember& each) {
+    return is_voter(each) && each.node != member.node &&
+           (each.likeness == Likeness::kSame || each.likeness == Likeness::kDiffers);
+  };
+  if (2 * std::ranges::count_if(compared->members, has_saved) >
+      std::ranges::count_if(compared->members, is_voter))
+    return Status::Ok();
+  return NotYet("without " + member.name + ", no majority has finished a write to its disks");
 }
 
 }  // namespace paxos::service::detail

@@ -45,6 +45,7 @@ class Mover {
   [[nodiscard]] bool IsCatchingUp() const;
   [[nodiscard]] Status RefuseSecondReplica() const;
   [[nodiscard]] Status CheckMajorityWithout(const MemberInfo& member) const;
+  [[nodiscard]] Status ProveDisksWithout(const MemberInfo& member) const;
 
   const Surveyor& surveyor_;
   const Survey& survey_;
