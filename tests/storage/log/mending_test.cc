@@ -5,6 +5,7 @@
 #include <atomic>
 #include <chrono>
 #include <filesystem>
+#include <fstream>
 #include <functional>
 #include <memory>
 #include <string>
@@ -408,6 +409,20 @@ TEST_F(MendingTest, N2_ABadLastRecordLeavesADoubtUntilItIsEnded) {
   storage_->EndDoubt();
   ASSERT_TRUE(Reopen().ok());
   EXPECT_FALSE(storage_->IsInDoubt());
+}
+
+// A sole voter goes on after a bad last record, but not after votes that a journal has lost.
+TEST_F(MendingTest, N2_ABadLastRecordKeepsTheReasonOfAnEarlierDoubt) {
+  WriteSlots(1, 4, 100);
+  ASSERT_TRUE(Reopen().ok());
+  const std::string anchor = BytesOf(directory_ + "/anchor");
+  WriteSlots(5, 5, 100);
+  storage_.reset();
+  spoiling::Overwrite(directory_ + "/anchor", 0, anchor);
+  Spoil("command of slot 5.");
+  std::ofstream(directory_ + "/doubt") << "votes are lost";
+  ASSERT_TRUE(Reopen().ok());
+  EXPECT_EQ(BytesOf(directory_ + "/doubt"), "votes are lost");
 }
 
 TEST_F(MendingTest, N2_ABadLastRecordIsNoticedWithAndWithoutZerosAhead) {
