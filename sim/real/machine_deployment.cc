@@ -10,6 +10,7 @@
 #include "net/service/certificates.h"
 #include "sim/audit/mistakes.h"
 #include "sim/machine/folders.h"
+#include "sim/real/client_pace.h"
 #include "sim/real/observed_machine.h"
 #include "sim/real/supervisor.h"
 
@@ -130,20 +131,21 @@ void MachineDeployment::KeepAsking(std::size_t client,
   threads.reserve(clients.size());
   for (std::size_t group = 0; group < clients.size(); ++group) {
     threads.emplace_back([this, client, group, &clients] {
+      const ClientPace pace{.world = world_, .client = client, .group = group};
       for (Random random = DrawsOfProcess(group); !world_.is_closing;) {
         const auto burst =
             static_cast<std::ptrdiff_t>(random.Chance(1, 8) ? random.Between(2, 8) : 1);
         const auto under_way = std::make_shared<std::latch>(burst);
         for (std::ptrdiff_t i = 0; i < burst; ++i) {
-          const bool is_question = has_questions() && world_.DrawIsQuestion(client, group, random);
-          world_.OnAsking(client, group, is_question);
-          Send(*clients[group], group, is_question, random, [=, this](bool is_served) {
-            if (is_served) world_.OnAnswer(client, group, is_question);
+          const bool is_question = has_questions() && pace.DrawIsQuestion(random);
+          pace.OnAsking(is_question);
+          Send(*clients[group], group, is_question, random, [=](bool is_served) {
+            if (is_served) pace.OnAnswer(is_question);
             under_way->count_down();
           });
         }
         under_way->wait();
-        world_.Rest(client, group, random);
+        pace.Rest(random);
       }
     });
   }

@@ -105,17 +105,6 @@ struct World {
   // The addresses for clients of all servers, with commas.
   [[nodiscard]] std::string Endpoints() const;
 
-  // ---- for clients
-  // Whether the next request is a question. A kind that has got no answer is tried again first.
-  [[nodiscard]] bool DrawIsQuestion(std::size_t client, std::size_t group, Random& random) const;
-  void OnAsking(std::size_t client, std::size_t group, bool is_question);
-  void OnAnswer(std::size_t client, std::size_t group, bool is_question);
-  // Sleeps until the next request is due.
-  void Rest(std::size_t client, std::size_t group, Random& random) const;
-  // All clients have busy and quiet spells
-  // together, and some clients and groups are slow all the time.
-  [[nodiscard]] Duration DrawRest(std::size_t client, std::size_t group, Random& random) const;
-
   const Plan plan;
   std::deque<Server> servers;
   std::deque<ClientUnit> clients;

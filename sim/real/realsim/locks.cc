@@ -13,6 +13,7 @@
 #include "lockservice/lockd/lockd.h"
 #include "sim/locks/deal.h"
 #include "sim/locks/order.h"
+#include "sim/real/client_pace.h"
 #include "sim/real/os/memory.h"
 #include "sim/real/supervisor.h"
 
@@ -100,14 +101,13 @@ class LockServers final : public Deployment {
   Status RunClient(std::size_t client) const override {
     Random random = world_.plan.chance.Of(Subject::kClient, static_cast<std::uint64_t>(::getpid()));
     while (!world_.is_closing) {
-      world_.OnAsking(client, 0, false);
+      PaceOf(client).OnAsking(false);
       const auto session =
           locks::Session::Open({.client = {.endpoints = Endpoints()},
                                 .ttl = milliseconds{random.Between(1'000, 10'000)}});
       if (!session) continue;
-      world_.OnAnswer(client, 0, false);
-      while (!world_.is_closing && TakeTurn(client, **session, random))
-        world_.Rest(client, 0, random);
+      PaceOf(client).OnAnswer(false);
+      while (!world_.is_closing && TakeTurn(client, **session, random)) PaceOf(client).Rest(random);
     }
     world_.clients[client].waits_since[0] = {};
     return Status::Ok();
@@ -147,6 +147,8 @@ class LockServers final : public Deployment {
   Status Verify() const override { return Status::Ok(); }
 
  private:
+  [[nodiscard]] ClientPace PaceOf(std::size_t client) const { return {world_, client}; }
+
   [[nodiscard]] Words Endpoints() const {
     Words all;
     for (const Server& each : world_.servers) all.push_back(each.ClientAddress());
@@ -157,9 +159,9 @@ class LockServers final : public Deployment {
   bool TakeTurn(std::size_t client, locks::Session& session, Random& random) const {
     const std::size_t lock = random.Below(kLocks);
     const std::string name = "lock" + std::to_string(lock);
-    const bool is_question = world_.DrawIsQuestion(client, 0, random);
+    const bool is_question = PaceOf(client).DrawIsQuestion(random);
     const Time asked = World::now();
-    world_.OnAsking(client, 0, is_question);
+    PaceOf(client).OnAsking(is_question);
     if (is_question) {
       const locks::Query query = locks::GetLock{name};
       const std::size_t deal = Begin(client, locks::ReadRequest{query});
@@ -176,7 +178,7 @@ class LockServers final : public Deployment {
     if (granted == nullptr) return true;
     world_.groups[lock].called_at = std::max(world_.groups[lock].called_at, asked);
     Hold(session, {client, name, granted->token.value()}, random);
-    world_.OnAsking(client, 0, false);
+    PaceOf(client).OnAsking(false);
     return std::holds_alternative<locks::Released>(
         Call(client, session, locks::Release{name, owner, granted->token}));
   }
@@ -224,7 +226,7 @@ class LockServers final : public Deployment {
     NoteResult(result, deal);
     if (std::holds_alternative<locks::CallError>(result)) return;
     const bool is_read = deal.deed == Deed::kGet;
-    world_.OnAnswer(client, 0, is_read);
+    PaceOf(client).OnAnswer(is_read);
     ++(is_read ? world_.counts.answers : world_.counts.calls);
   }
 
