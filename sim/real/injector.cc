@@ -367,7 +367,7 @@ void Injector::PassAddressOn(Server& server, const Fault& fault) {
 // A write that fails can leave a part of its record behind.
 void Injector::TroubleDisk(Server& server, Duration span, std::function<void()> end) {
   ++server.disk_troubles;
-  server.may_end = server.may_be_in_doubt = true;
+  server.may_end = server.had_disk_trouble = server.may_be_in_doubt = true;
   Impair(server, span, Harm::kHampers, [&server, end = std::move(end)] {
     --server.disk_troubles;
     server.disk_troubled_at = World::now();

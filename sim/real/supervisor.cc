@@ -27,13 +27,16 @@ int ExitCodeOf(const Status& status) {
   return status.ok() ? 0 : 1;
 }
 
-// LevelDB tells of a failure in its background only at the next write, which may come much later.
 bool MayEndFor(const Server& server, std::string_view reason) {
-  const auto is_quoted = [reason](int error) {
-    return reason.find(std::generic_category().message(error)) != std::string_view::npos;
+  const auto says = [reason](std::string_view words) {
+    return reason.find(words) != std::string_view::npos;
   };
-  return server.may_end || (reason.find("write batch") != std::string_view::npos &&
-                            std::ranges::any_of(std::array{EIO, ENOSPC, EMFILE}, is_quoted));
+  // A disk that fails keeps all that it has confirmed, so nobody may take it for an old copy.
+  if (!server.had_disk_trouble || says("[N1]")) return false;
+  // LevelDB tells of a failure in its background only at the next write, which may come much later.
+  const auto is_quoted = [&](int error) { return says(std::generic_category().message(error)); };
+  return server.may_end ||
+         (says("write batch") && std::ranges::any_of(std::array{EIO, ENOSPC, EMFILE}, is_quoted));
 }
 
 bool CheckNoCrash(World& world, const os::Process& process) {
@@ -84,7 +87,7 @@ void Supervisor::Tend() {
     if (std::exchange(server.wants_new_disk, false)) ReplaceDisk(server);
     if (!IsDue(server)) continue;
     server.is_stopping = server.is_ready = false;
-    server.may_end = server.disk_troubles > 0;
+    server.may_end = server.had_disk_trouble = server.disk_troubles > 0;
     Start(server, [this, &server] { return deployment_.Serve(server); });
   }
   for (std::size_t i = 0; i < world_.clients.size(); ++i) {

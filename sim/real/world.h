@@ -36,6 +36,7 @@ struct Server : Unit {
   int outages = 0;
   // Its disk has refused a call, so its replicas may end, and must then start again by themselves.
   bool may_end = false;
+  bool had_disk_trouble = false;  // since its process started
   int disk_troubles = 0;
   Time disk_troubled_at{};
   // Its log may end in a torn record, so it votes only after it has heard all voters [N2].
