@@ -101,7 +101,8 @@ struct HostOptions {
   // program does not know. Several threads may call it at once, also before Open returns. With it,
   // the host
   //   - starts the groups that it has, and completes joins that were interrupted;
-  //   - starts a failed group again, after 1 to 16 s plus four times the length of its last start.
+  //   - starts a failed group again, after 1 to 16 s. If it fails again and again, four times the
+  //     length of the shorter of its last two starts is added.
   //     One that its peers have rejected, or that has ended with kConflict, with kForeign or by
   //     Service::Stop, waits for a repair or for the next Open;
   //   - moves the directory of a group that has removed it to removed/, and erases nothing.

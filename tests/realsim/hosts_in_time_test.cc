@@ -117,6 +117,7 @@ class Fleet {
   struct Replica {
     int calls = 0;
     bool hangs = false;
+    bool throws = false;  // once
   };
   std::array<Machine*, kHosts> machines{};
   std::array<Process*, kHosts> processes{};
@@ -133,6 +134,7 @@ class Fleet {
     explicit Counter(Replica& of) : replica(of) { replica.calls = 0; }
     CallOutcome Apply(const CallContext& /*context*/, std::string_view /*call*/) override {
       while (replica.hangs) std::this_thread::sleep_for(100ms);
+      if (std::exchange(replica.throws, false)) throw std::runtime_error("a passing error");
       return {std::to_string(++replica.calls)};
     }
     [[nodiscard]] std::string Answer(std::string_view /*question*/) const override { return ""; }
@@ -300,6 +302,26 @@ TEST(HostsInTimeTest, M3_ARepairKeepsAVoterThatDiffersWhileAnotherDiskHangs) {
     Pass(20s);
     PAXOS_CHECK("FLEET", repair.status == 0, repair.last_line);
     fleet.AwaitFollowers(kTransit);
+  });
+}
+
+TEST(HostsInTimeTest, AStartThatWasHeldUpDelaysNoLaterRestart) {
+  Direct([] {
+    Fleet& fleet = *new Fleet;
+    fleet.CommitInAll(kTransit);  // which stores that the first call is chosen, for the replay
+    Pass(kRest);
+    kernel().processes.Signal(*fleet.processes[0], SIGKILL);
+    Fleet::Replica& replica = fleet.replicas[0][1];
+    replica.hangs = true;
+    fleet.Start(0);
+    Pass(20s);
+    replica.hangs = false;
+    Pass(3s);
+    replica.throws = true;
+    fleet.CommitInAll(5s);
+    fleet.AwaitFollowers(5s);
+    PAXOS_CHECK("FLEET", !replica.throws);
+    return std::string();
   });
 }
 

@@ -214,14 +214,15 @@ void SupervisedGroup::OnEnd(const Status& why) {
   if (why.code() == ErrorCode::kNotFound) return SetAsideOrTryLater();
   launcher_.Note(name_, paxos::detail::VerdictOfEnd(why));
   DropServiceOrTryLater();
-  if (net::Now() - started_ - start_time_ > kSteadyRun) pause_ = {};
+  if (net::Now() - started_ - start_time_ > kSteadyRun) pause_ = earlier_start_time_ = {};
   // [N1] The peers that know better may be down at the next start.
   is_parked_ = why.ok() || why.code() == ErrorCode::kConflict ||
                why.code() == ErrorCode::kForeign || why.message().starts_with(kRejectedWords);
   StartLater(why);
 }
 
-// A long replay that always fails must leave the threads to other groups.
+// A long replay that always fails must leave the threads to other groups. One long start does not
+// show that, since the disk may have hung, or the process been frozen.
 void SupervisedGroup::StartLater(const Status& why) {
   if (why.ok() || host().groups.is_stopping())
     return launcher_.Note(name_, paxos::detail::VerdictOfEnd({}));
@@ -231,7 +232,8 @@ void SupervisedGroup::StartLater(const Status& why) {
                          step + ". If its data is lost, use `quoratectl repair`"});
   if (is_parked_ || !host().groups.Describe(name_)) return;  // without a note it has no directory
   pause_ = std::clamp(2 * pause_, kRestartPauseMin, kRestartPauseMax);
-  const Duration pause = pause_ + 4 * start_time_;
+  const Duration pause = pause_ + 4 * std::min(start_time_, earlier_start_time_);
+  earlier_start_time_ = start_time_;
   Say(Severity::kError, "it does not run, and is tried again in " +
                             std::to_string(pause / std::chrono::seconds{1}) +
                             " s: " + why.message());

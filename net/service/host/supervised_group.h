@@ -73,7 +73,8 @@ class SupervisedGroup {
   std::uint64_t life_ = 0;  // grows when what was planned no longer applies
   MemberInfo self_;
   Instant started_{};
-  Duration start_time_{};  // that the last start took
+  Duration start_time_{};          // that the last start took
+  Duration earlier_start_time_{};  // of the start before, unless it has run steadily since
   Duration pause_{};
   bool is_parked_ = false;          // this directory is not started again
   std::string refusal_;             // the last of this joiner
