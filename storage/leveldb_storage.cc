@@ -296,8 +296,18 @@ void LevelDbStorage::UnmarkAsDiffering() {
 
 void LevelDbStorage::EndDoubt() {
   parts_.was_interrupted = false;
-  if (std::exchange(parts_.is_in_doubt, false))
-    static_cast<void>(parts_.files->Remove(detail::DoubtPath(parts_.directory)));
+  if (!std::exchange(parts_.is_in_doubt, false)) return;
+  static_cast<void>(parts_.files->Remove(detail::DoubtPath(parts_.directory)));
+  may_doubt_return_ = true;
+  persister_.AskForTidying();
+}
+
+// [N2] If the file came back at a later start, the node would wait for all voters again, and one of
+// them may be gone by then. After a failure, the next tidying tries again.
+void LevelDbStorage::RemoveDoubtDurably() {
+  const Status removed = parts_.files->Remove(detail::DoubtPath(parts_.directory));
+  if (removed.ok() || removed.code() == ErrorCode::kNotFound)
+    may_doubt_return_ = !parts_.files->SyncDirectory(parts_.directory).ok();
 }
 
 // What cannot be removed now is garbage for the next start. If the disk has failed, the next write
@@ -495,6 +505,7 @@ Status LevelDbStorage::WriteGroup(const std::vector<NumberedBatch>& group, std::
 
 // Others may fill the disk while this node writes little, so space is looked at here, too.
 Status LevelDbStorage::Tidy() {
+  if (may_doubt_return_) RemoveDoubtDurably();
   const bool is_urgent =
       parts_.log->lives_on_memory() &&
       CheckFreeSpace(*parts_.files, parts_.directory,

@@ -147,6 +147,7 @@ class LevelDbStorage final : public Storage {
   bool IsDamageForgotten();
   Status Mend();
   Status Tidy();
+  void RemoveDoubtDurably();
 
   Parts parts_;
   const StorageOptions options_;
@@ -166,6 +167,7 @@ class LevelDbStorage final : public Storage {
   bool has_running_file_ = parts_.was_interrupted;  // only the persister uses it
   bool is_removal_queued_ = false;                  // only the worker uses it
   std::atomic<bool> is_anchor_check_due_ = false;
+  std::atomic<bool> may_doubt_return_ = false;  // the removal of its file is not durable yet
   Announcer announcer_;
   std::unique_ptr<detail::Attachment> attachment_;  // null without a journal
   detail::BackgroundCheck check_;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <filesystem>
 #include <fstream>
 #include <functional>
@@ -69,6 +70,29 @@ TEST_F(DataDirectoryTest, N2_RemembersAnUncleanStopThroughCleanOnesUntilTheNodeH
   EXPECT_TRUE(start(killed)->WasInterrupted());
   start(killed)->EndDoubt();
   EXPECT_FALSE(start(killed)->WasInterrupted());
+}
+
+TEST_F(DataDirectoryTest, N2_TheEndOfADoubtBecomesDurableEvenIfTheFirstRemovalFails) {
+  struct Files final : WrappedFileSystem {
+    Files() : WrappedFileSystem(&QuickFileSystem::Get()) {}
+    Status Around(const Intent& intent, const std::function<Status()>& act) override {
+      if (intent.call == Call::kRemove && intent.path.ends_with("/doubt") && failures-- > 0)
+        return {ErrorCode::kIo, "broken"};
+      if (intent.call == Call::kSyncDirectory && intent.path.ends_with("/node"))
+        is_durable = !fs::exists(intent.path + "/doubt");
+      return act();
+    }
+    std::atomic<int> failures = 0;
+    std::atomic<bool> is_durable = false;
+  };
+  ASSERT_TRUE(Init().ok());
+  for (const int failures : {0, 1}) {
+    Files files;
+    files.failures = failures;
+    std::ofstream(directory_ + "/doubt").flush();
+    (*OpenNode(directory_, loop_.post(), files))->EndDoubt();
+    EXPECT_TRUE(files.is_durable) << failures;
+  }
 }
 
 TEST_F(DataDirectoryTest, ACondemnedOneDoesNotOpenAgainAndSaysWhy) {
