@@ -89,6 +89,11 @@ CallId Caller::CallAt(Instant now, std::string&& call, std::optional<Duration> l
   return id;
 }
 
+void Caller::OpenSession(Callback<std::string> on_end) {
+  opening_ = calls_.Open(net::Now(), options_.session_ttl, TimeoutOf(options_.timeout));
+  Await(opening_, std::move(on_end), Kind::kCall, options_.timeout);
+}
+
 void Caller::OpenSessionIfNone(Instant now) {
   if (!calls_.validity().IsOpen() && !calls_.IsPending(opening_))
     opening_ = calls_.Open(now, options_.session_ttl);

@@ -45,6 +45,8 @@ class Caller final : private net::TurnHandler {
   CallId AskForOutline(Callback<std::string> on_end);
   void Cancel(CallId call);
 
+  // Without a call. Only for a caller that has no session.
+  void OpenSession(Callback<std::string> on_end);
   // Ends the session, and everything that has no answer yet. `then` is called within a second.
   void Close(std::function<void()> then);
   // It takes up no other addresses from the servers' lists of members.

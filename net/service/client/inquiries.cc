@@ -136,6 +136,15 @@ Result<NodeStatus> detail::FetchOwnStatus(const ClientOptions& options) {
   });
 }
 
+Status detail::CauseWrites(const ClientOptions& options) {
+  return AskAndWait<Status>(options, [](Caller& caller, auto on_end) {
+    caller.OpenSession([&caller, on_end](const Result<std::string>& opened) {
+      if (!opened) return on_end(opened.error());
+      caller.Close([on_end] { on_end(Status::Ok()); });
+    });
+  });
+}
+
 void detail::CompareOutline(Caller& caller, std::uint32_t own, Callback<Outline> on_end) {
   caller.AskForOutline([own, on_end = std::move(on_end)](const Result<std::string>& answer) {
     const Result<Outline> theirs = Decoded<Outline>(answer);

@@ -29,6 +29,9 @@ Result<MembersReport> FetchMembers(const ClientOptions& options, const MembersIn
 namespace detail {
 // Waits on this thread for the status of a server that `options` name, and asks no other.
 Result<NodeStatus> FetchOwnStatus(const ClientOptions& options);
+// Gives each voter's disk something to write: it opens a session and closes it, and waits for that
+// on this thread.
+Status CauseWrites(const ClientOptions& options);
 // kForeign if the server has another first state than `own`. A server of 0.3 gives an empty one.
 void CompareOutline(Caller& caller, std::uint32_t own, Callback<Outline> on_end);
 Result<Outline> FetchOutline(const ClientOptions& options, std::uint32_t own);

@@ -1,9 +1,8 @@
 #include "net/service/fleet/mover.h"
 
-#include <algorithm>
 #include <thread>
 
-#include "net/service/admin.h"
+#include "net/service/client/inquiries.h"
 #include "net/service/fleet/plans.h"
 
 namespace paxos::service::detail {
@@ -149,7 +148,6 @@ Status Mover::MakeRoom(HostLink& target) {
     return RefuseSecondReplica();
   if (namesake != nullptr && IsVoterOrLeaving(*namesake)) {
     if (Status spared = CheckMajorityWithout(*namesake); !spared.ok()) return spared;
-    if (Status proven = ProveDisksWithout(*namesake); !proven.ok()) return proven;
   }
   return SetAside(target);
 }
@@ -226,7 +224,11 @@ Status Mover::RefuseSecondReplica() const {
           move_.to + " is a member already: choose another host, or repair this one"};
 }
 
-Status Mover::CheckMajorityWithout(const MemberInfo& member) const {
+// [M3] A replica that differs still votes, and it stops before the leader hears of any change. An
+// idle disk that hangs looks ready, so each other voter must have written since the last look.
+Status Mover::CheckMajorityWithout(const MemberInfo& member) {
+  const bool needs_proof = replica_->verdict.state == ServerState::kDiffering;
+  const std::map<NodeId, PersistSeq> before = std::exchange(durable_, {});
   std::size_t voters = 0;
   std::size_t ready = 0;
   for (const MemberStatus& each : members_.members) {
@@ -238,31 +240,19 @@ Status Mover::CheckMajorityWithout(const MemberInfo& member) const {
     const HostInfo* const host = survey_.FindHost(each.member.name);
     const Result<NodeStatus> status = surveyor_.StatusAt(
         move_.group, host != nullptr ? host->address : each.member.client_address);
-    if (status && status->node == each.member.node && status->verdict.is_ready) ++ready;
+    if (!status || status->node != each.member.node || !status->verdict.is_ready) continue;
+    durable_[status->node] = status->durable;
+    if (!needs_proof ||
+        (before.contains(status->node) && before.at(status->node) < status->durable))
+      ++ready;
   }
-  return 2 * ready > voters ? Status::Ok()
-                            : NotYet("without " + member.name + " it would lose its majority");
-}
-
-// [M3] A replica that differs still votes, and it stops before the leader hears of any change. An
-// idle disk that hangs looks ready, so the others first save their states, as for any comparison.
-Status Mover::ProveDisksWithout(const MemberInfo& member) const {
-  if (replica_->verdict.state != ServerState::kDiffering) return Status::Ok();
+  if (2 * ready > voters) return Status::Ok();
+  if (2 * durable_.size() <= voters)
+    return NotYet("without " + member.name + " it would lose its majority");
   const Result<ClientOptions> options = surveyor_.OptionsOf(survey_, move_.group);
-  const Result<StateComparison> compared = options ? Verify(*options) : options.error();
-  if (!compared) return compared.error();
-  const auto is_voter = [&](const ComparedMember& each) {
-    const MemberInfo* const listed = MemberWithId(members_, each.node);
-    return listed != nullptr && listed->role == MemberRole::kVoter;
-  };
-  const auto has_saved = [&](const ComparedMember& each) {
-    return is_voter(each) && each.node != member.node &&
-           (each.likeness == Likeness::kSame || each.likeness == Likeness::kDiffers);
-  };
-  if (2 * std::ranges::count_if(compared->members, has_saved) >
-      std::ranges::count_if(compared->members, is_voter))
-    return Status::Ok();
-  return NotYet("without " + member.name + ", no majority has finished a write to its disks");
+  const Status caused = options ? CauseWrites(*options) : options.error();
+  return NotYet("the other voters have not finished a write to their disks" +
+                (caused.ok() ? "" : ": " + caused.message()));
 }
 
 }  // namespace paxos::service::detail

@@ -8,6 +8,7 @@
 // The members are read linearizably, so nothing happens to a group without a majority.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -44,8 +45,7 @@ class Mover {
   Status Change(const MemberChange& change);
   [[nodiscard]] bool IsCatchingUp() const;
   [[nodiscard]] Status RefuseSecondReplica() const;
-  [[nodiscard]] Status CheckMajorityWithout(const MemberInfo& member) const;
-  [[nodiscard]] Status ProveDisksWithout(const MemberInfo& member) const;
+  Status CheckMajorityWithout(const MemberInfo& member);
 
   const Surveyor& surveyor_;
   const Survey& survey_;
@@ -57,6 +57,7 @@ class Mover {
   // ---- as of the last look
   std::optional<ReplicaInfo> replica_;
   MembersStatus members_;
+  std::map<NodeId, PersistSeq> durable_;  // of the other voters that were ready
 };
 
 }  // namespace paxos::service::detail
