@@ -75,6 +75,7 @@ bool Shows(pollfd wanted) { return Uninterrupted(::poll, &wanted, nfds_t{1}, 0) 
 
 }  // namespace
 
+bool detail::IsReadable(int fd) { return Shows({fd, POLLIN, 0}); }
 bool detail::IsWritable(int fd) { return Shows({fd, POLLOUT, 0}); }
 bool detail::HasEnded(int fd) { return Shows({fd, POLLRDHUP, 0}); }
 

@@ -62,7 +62,8 @@ std::uint16_t PortOf(int fd);
 Address RemoteOf(int fd);
 
 namespace detail {
-// Neither waits. A socket that has failed counts for both.
+// None of these waits. A socket that has failed counts for all.
+bool IsReadable(int fd);
 bool IsWritable(int fd);
 // Whether the other side has closed, also if bytes before that are unread.
 bool HasEnded(int fd);

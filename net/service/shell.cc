@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/service/admin/forked_state.h"
+#include "net/streams/listening_socket.h"
 #include "paxos/health.h"
 #include "storage/data_directory.h"
 #include "storage/journal/replay.h"
@@ -18,6 +19,8 @@ constexpr Duration kHandOverTime = std::chrono::seconds{2};
 constexpr Duration kLastAnswersTime = std::chrono::milliseconds{100};
 // An operator may stop a forked server before the report has looked at it.
 constexpr Duration kBetweenLooksForFork = std::chrono::milliseconds{100};
+// If no server can accept connections, the clients that have one must still get their work done.
+constexpr Duration kBetweenForcedHandOvers = std::chrono::seconds{10};
 
 // Turns come at least this often, so that a loop that hangs differs from one that is idle.
 // A slow heartbeat comes a little sooner, and saves that turn.
@@ -187,11 +190,24 @@ Instant Shell::OnTurn(Instant now) {
     next_look_for_fork_ = now + kBetweenLooksForFork;
     fork_note_.Follow(status());
   }
+  if (HandOverIfUnableToAccept(now)) return now;
   const Instant latest = std::min(now + kBetweenTurnsMax, witness_.NextWrite(now));
   // Checks of the state's age have no timer, and slow heartbeats may be too few for them.
   const Duration check = options_.age_check_interval.value_or(kBetweenTurnsMax);
   if (node.failed() || check >= paxos::detail::kRestMax) return latest;
   return std::min(latest, now + std::max(check, node.replica().options().heartbeat_interval));
+}
+
+// Its links to its peers go on, so no election would give new clients a leader that they can reach.
+bool Shell::HandOverIfUnableToAccept(Instant now) {
+  if (!net::detail::IsUnableToAccept(now) || now < next_forced_hand_over_) return false;
+  if (sessions_->node().failed() || !sessions_->IsLeading()) return false;
+  next_forced_hand_over_ = now + kBetweenForcedHandOvers;
+  options_.log(Severity::kWarning,
+               "this leader cannot accept connections: raise its limit on open files. It tries to "
+               "hand over: " +
+                   net::detail::WithoutControls(sessions_->node().HandOver(now).text));
+  return true;
 }
 
 void Shell::FollowWitness(Instant now) {

@@ -133,6 +133,7 @@ class Shell final : private NodeEvents, private net::TurnHandler {
   [[nodiscard]] Status CheckCanHeal() const;
   [[nodiscard]] Status CheckCanRecover() const;
   void FollowWitness(Instant now);
+  bool HandOverIfUnableToAccept(Instant now);
   void End(Ending ending, const Status& why);
   [[nodiscard]] NodeStatus NotedStatus();
   void EndHandOver(const ChangeAnswer& answer);
@@ -150,6 +151,7 @@ class Shell final : private NodeEvents, private net::TurnHandler {
   net::TcpTransport transport_;
   detail::ForkNote fork_note_;
   Instant next_look_for_fork_{};
+  Instant next_forced_hand_over_{};
   net::ClockWarnings clock_warnings_;
   std::optional<detail::CertificateWatch> certificates_;
   std::function<std::string()> why_it_waits_;

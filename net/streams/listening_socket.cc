@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <string_view>
@@ -19,11 +20,17 @@ constexpr int kBacklog = 1024;
 // So many in one turn; the others wait for the next.
 constexpr int kAcceptedAtOnce = 64;
 
+// A shorter lack of descriptors only delays the connections.
+constexpr Duration kUnableToAcceptAfter = std::chrono::seconds{3};
+
 std::atomic<std::uint64_t> sockets_turned_away{0};
+std::atomic<Instant> unable_to_accept_until{Instant::min()};
 
 }  // namespace
 
 std::uint64_t detail::SocketsTurnedAway() { return sockets_turned_away; }
+
+bool detail::IsUnableToAccept(Instant now) { return now < unable_to_accept_until.load(); }
 
 Result<std::shared_ptr<ListeningSocket>> ListeningSocket::Open(Runtime& runtime,
                                                                ListeningOptions options) {
@@ -56,11 +63,21 @@ void ListeningSocket::Accept() {
   descriptor_.Await(detail::Ready::kToRead);
   for (int accepted = 0; fd_ >= 0 && accepted < kAcceptedAtOnce; ++accepted) {
     const int fd = ::accept4(fd_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
-    if (fd < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) return;
     if (fd < 0 && (errno == ECONNABORTED || errno == EINTR)) continue;
-    if (fd < 0) return pause_.SetAfter(options_.accept_pause, [this] { Accept(); });
+    if (fd < 0 && errno != EAGAIN && errno != EWOULDBLOCK) return Pause();
+    stuck_since_ = kNever;
+    if (fd < 0) return;
     HandOver(fd);
   }
+}
+
+// Linux reports a lack of descriptors even if no connection waits.
+void ListeningSocket::Pause() {
+  pause_.SetAfter(options_.accept_pause, [this] { Accept(); });
+  const Instant now = Now();
+  stuck_since_ = detail::IsReadable(fd_) ? std::min(stuck_since_, now) : kNever;
+  if (stuck_since_ <= now - kUnableToAcceptAfter)
+    unable_to_accept_until = now + 2 * options_.accept_pause;
 }
 
 void ListeningSocket::HandOver(int fd, std::shared_ptr<void> place) {

@@ -19,6 +19,9 @@ namespace paxos::net {
 namespace detail {
 // Sockets for which a port of this process had no room. From any thread.
 std::uint64_t SocketsTurnedAway();
+// Whether connections have been waiting for seconds at a port of this process, which has no
+// descriptor or no memory to accept any of them. From any thread.
+bool IsUnableToAccept(Instant now);
 }  // namespace detail
 
 struct AcceptedSocket {
@@ -58,6 +61,7 @@ class ListeningSocket final : public std::enable_shared_from_this<ListeningSocke
  private:
   Status Bind();
   void Accept();
+  void Pause();
   void TurnAway(int fd) const;
   [[nodiscard]] bool HasRoomFor(const std::string& host) const;
   void Leave(const std::string& host);
@@ -68,6 +72,7 @@ class ListeningSocket final : public std::enable_shared_from_this<ListeningSocke
   int fd_ = -1;
   detail::Descriptor descriptor_;
   Timer pause_;
+  Instant stuck_since_ = kNever;  // a connection has waited since then, and none was accepted
   std::map<std::string, std::size_t> connections_from_;
   std::size_t connections_ = 0;
 };

@@ -325,6 +325,20 @@ TEST(HostsInTimeTest, AStartThatWasHeldUpDelaysNoLaterRestart) {
   });
 }
 
+TEST(HostsInTimeTest, ALeaderWithoutDescriptorsHandsOverOnceANewClientWaits) {
+  ForSomeSeeds([](Fleet& fleet) {
+    fleet.machines[fleet.leader[0]]->descriptors_max = 8;
+    Pass(5s);
+    PAXOS_CHECK("FLEET", fleet.leads == 0, fleet.leads);
+    const std::string reply = RunOn(kernel().AddMachine("newcomer"), [] {
+      const auto client =
+          service::Client::Make({.servers = kServers, .cluster = "0", .log = nullptr});
+      return (*client)->Call("").get().value_or("no answer");
+    });
+    PAXOS_CHECK("FLEET", reply == "2", reply);
+  });
+}
+
 TEST(HostsInTimeTest, BulkAndAHungMachineHoldUpNoOtherGroup) {
   ForSomeSeeds([](Fleet& fleet) {
     for (const Machine* from : fleet.machines)

@@ -1,6 +1,5 @@
 // What a transport tells of peers without a link, for its operator's log.
 #include <gtest/gtest.h>
-#include <poll.h>
 #include <unistd.h>
 
 #include <functional>
@@ -85,8 +84,7 @@ TEST_F(PeerTroubleTest, APeerThatRefusesConnectionsIsToldOnceWithItsAddress) {
 TEST_F(PeerTroubleTest, TheResetAtTheEndOfAPeersStartIsNotTold) {
   const int starting = *Listen({"127.0.0.1", 0}, 1);
   const Host one(runtime, OptionsOf(1, 2, {"127.0.0.1", PortOf(starting)}));
-  pollfd dialed{.fd = starting, .events = POLLIN, .revents = 0};
-  ASSERT_TRUE(Run([&] { return ::poll(&dialed, 1, 0) == 1; }));
+  ASSERT_TRUE(Run([&] { return detail::IsReadable(starting); }));
   ::close(starting);
   ASSERT_TRUE(RunDials(one, 5));
   ASSERT_EQ(one.troubles.size(), 1U);
