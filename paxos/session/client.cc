@@ -311,7 +311,8 @@ void SessionClient::SendOne(Instant now, CallId id, const Send& send) {
 // that another process calls through is asked about when the user wants to know, and the answer may
 // take its time.
 Duration SessionClient::PatienceFor(const ClientCall& call) const {
-  if (!std::holds_alternative<KeepAlive>(call.body)) return retries_.PatienceFor(call);
+  if (!std::holds_alternative<KeepAlive>(call.body))
+    return retries_.PatienceFor(call) + retries_.PatienceForDistance(link_.connect_time());
   const Duration patience = retries_.PatienceForKeepAlive(keep_alives_.timeouts());
   return may_call_ ? std::min<Duration>(validity_.ttl() / 3, patience) : patience;
 }

@@ -44,6 +44,7 @@ void ClientLink::OnConnected() {
 }
 
 bool ClientLink::TakesCall(Instant now) {
+  if (IsUp() && !connect_time_) connect_time_ = now - attempted_at_;
   if (stage_ == Stage::kSounded && now >= alarm_) Open();
   return stage_ == Stage::kNew || stage_ == Stage::kOpen;
 }
@@ -108,6 +109,8 @@ bool ClientLink::HasTimedOut(Instant now) const {
 std::optional<Connect> ClientLink::Attempt(Instant now) {
   if (stage_ != Stage::kDown || now < alarm_) return std::nullopt;
   stage_ = Stage::kConnecting;
+  attempted_at_ = now;
+  connect_time_.reset();
   alarm_ = now + BackOff(options_.connect_timeout, 1 + failures_ / kFailuresPerDoubling);
   if (!home_.empty() && now >= home_again_) hint_ = home_;
   endpoint_ = hint_.empty() ? endpoints_.TakeNext(now) : hint_;

@@ -79,6 +79,8 @@ class ClientLink {
   // Whether the server may be sent a call now; say so with OnCall if one is.
   [[nodiscard]] bool TakesCall(Instant now);
   void OnCall(Instant now);
+  // How long this connection took to be made. It is known from the first TakesCall on.
+  [[nodiscard]] Duration connect_time() const { return connect_time_.value_or(Duration{}); }
   // It says something else than that it does not lead.
   void OnAnswer() { Open(); }
   // It does what it is asked: the next trouble starts with a short back-off.
@@ -112,6 +114,8 @@ class ClientLink {
   Instant alarm_{};                   // down: not before; connecting: give up; sounded: open
   std::uint32_t failures_ = 0;        // since the last progress
   std::uint32_t hints_followed_ = 0;  // in a row: two servers may point at each other
+  Instant attempted_at_{};
+  std::optional<Duration> connect_time_{};
   std::string home_{};
   Instant home_again_ = Instant::min();
   std::uint32_t home_failures_ = 0;  // since the last progress there

@@ -368,6 +368,27 @@ TEST(HostsInTimeTest, AClientReachesALeaderThatIsFarAway) {
             }));
 }
 
+// A call takes two round trips, which is longer than a client's first patience.
+TEST(HostsInTimeTest, AClientStaysWithALeaderThatIsFarFromAll) {
+  Direct([] {
+    Fleet& fleet = *new Fleet;
+    const Machine& leader = *fleet.machines[fleet.leader[0]];
+    Machine& desk = kernel().AddMachine("far");
+    for (const Machine* peer : fleet.machines)
+      kernel().network.LinkOf(*peer, leader).extra_delay = 250ms;
+    kernel().network.LinkOf(desk, leader).extra_delay = 400ms;
+    kernel().network.LinkOf(leader, desk).extra_delay = 400ms;
+    const std::string told = RunOn(desk, [] {
+      const auto client = service::Client::Make(
+          {.servers = kServers, .cluster = "0", .timeout = 60s, .log = nullptr});
+      if (!(*client)->Call("").get()) return "no first answer";
+      return (*client)->Call("", 2s).get() ? "answered" : "no second answer";
+    });
+    PAXOS_CHECK("FLEET", told == "answered" && fleet.leads == 0, told, fleet.leads);
+    return told;
+  });
+}
+
 TEST(HostsInTimeTest, D1_AllHaveTheLastCallsSoonAfterAllHaveLostPower) {
   ForSomeSeeds([](Fleet& fleet) {
     fleet.CommitInAll(kTransit);

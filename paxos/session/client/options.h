@@ -28,7 +28,8 @@ struct SessionClientOptions {
   // for the next one. (A name may take longer to look up, and each of its addresses has this time.)
   // Smaller finds a hung server sooner, and leaves a merely slow one. A call that was left without
   // an answer gets twice the time at the next sending, up to eight times, and a long call gets the
-  // time once more for each 16 KiB, up to four.
+  // time once more for each 16 KiB, up to four. If the connection took over a quarter of
+  // `answer_timeout` to be made, its calls get that much longer, up to one `answer_timeout`.
   Duration connect_timeout = std::chrono::seconds{1};
   Duration answer_timeout = std::chrono::seconds{1};
 

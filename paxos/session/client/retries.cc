@@ -18,6 +18,12 @@ Duration Retries::PatienceFor(const ClientCall& call) const {
   return Doubled((1 + call.length()) * answer_timeout_, call.timeouts);
 }
 
+// Without it, each new call to a distant leader would time out once, and end a connection that
+// takes seconds to make again. It has a cap, since the server may only have been held up.
+Duration Retries::PatienceForDistance(Duration connect_time) const {
+  return connect_time < answer_timeout_ / 4 ? Duration{} : std::min(connect_time, answer_timeout_);
+}
+
 // Keep-alives are gathered for up to a second, perhaps behind a round that is on its way.
 Duration Retries::PatienceForKeepAlive(std::uint32_t timeouts) const {
   constexpr Duration kGathering = std::chrono::seconds{2};

@@ -19,6 +19,8 @@ class Retries {
 
   // ---- answers
   [[nodiscard]] Duration PatienceFor(const ClientCall& call) const;
+  // What is added to that on a connection which took so long to be made.
+  [[nodiscard]] Duration PatienceForDistance(Duration connect_time) const;
   [[nodiscard]] Duration PatienceForKeepAlive(std::uint32_t timeouts) const;
   // The server says that it is working on what it owes, and is not left until busy_until.
   void OnBusy(Instant now) { busy_until_ = now + answer_timeout_; }
