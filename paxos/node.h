@@ -93,6 +93,10 @@ class Node final : public StorageEvents {
   void OnLinkDown(Instant now, NodeId peer);
   // Internal, for links on a trunk: see Replica.
   void OnPings(Instant now, NodeId peer, detail::Pings pings);
+  // Internal: see Replica.
+  void OnReach(detail::Reach reach) {
+    if (TakesInput()) replica_->OnReach(reach);
+  }
   // The machine was suspended: see Replica.
   void OnResume(Instant now);
   // What a peer's program understands, as it connects: its announced_levels() [U1].

@@ -19,7 +19,7 @@ constexpr Duration kHandOverTime = std::chrono::seconds{2};
 constexpr Duration kLastAnswersTime = std::chrono::milliseconds{100};
 // An operator may stop a forked server before the report has looked at it.
 constexpr Duration kBetweenLooksForFork = std::chrono::milliseconds{100};
-// If no server can accept connections, the clients that have one must still get their work done.
+// A handover is refused while no other server is fit to lead, and each try is logged.
 constexpr Duration kBetweenForcedHandOvers = std::chrono::seconds{10};
 
 // Turns come at least this often, so that a loop that hangs differs from one that is idle.
@@ -200,7 +200,10 @@ Instant Shell::OnTurn(Instant now) {
 
 // Its links to its peers go on, so no election would give new clients a leader that they can reach.
 bool Shell::HandOverIfUnableToAccept(Instant now) {
-  if (!net::detail::IsUnableToAccept(now) || now < next_forced_hand_over_) return false;
+  using paxos::detail::Reach;
+  const bool is_unable = net::detail::IsUnableToAccept(now);
+  sessions_->node().OnReach(is_unable ? Reach::kClosed : Reach::kOpen);
+  if (!is_unable || now < next_forced_hand_over_) return false;
   if (sessions_->node().failed() || !sessions_->IsLeading()) return false;
   next_forced_hand_over_ = now + kBetweenForcedHandOvers;
   options_.log(Severity::kWarning,

@@ -9,9 +9,13 @@
 
 namespace paxos::detail {
 
-// What a follower acknowledges in place of its chosen prefix while its machine is held up, but not
-// overworked. Leaders of earlier releases take it for one that is far behind.
+// What a follower acknowledges in place of its chosen prefix while it can vote, but would lead
+// poorly: its machine is held up, or it is closed to clients. Leaders of earlier releases take it
+// for one that is far behind.
 inline constexpr Slot kPrefixOfHeldUp{1};
+
+// Whether the node's process accepts the connections of new clients.
+enum class Reach : std::uint8_t { kOpen, kClosed };
 
 struct OwnMachine {
   std::uint64_t bytes = 0;

@@ -518,7 +518,11 @@ Slot Replica::PrefixToAcknowledge() const {
   const Slot prefix = learner_.prefix();
   if (view().level() < kMembersLevel) return prefix;
   if (!MayVote() || machine_.IsOverworked(options_, now_)) return Slot{};
-  return machine_.IsHeldUp(options_, now_) ? std::min(prefix, detail::kPrefixOfHeldUp) : prefix;
+  return WouldLeadPoorly() ? std::min(prefix, detail::kPrefixOfHeldUp) : prefix;
+}
+
+bool Replica::WouldLeadPoorly() const {
+  return machine_.IsHeldUp(options_, now_) || reach_ == detail::Reach::kClosed;
 }
 
 void Replica::OnLeaderHeard(NodeId leader) {
@@ -655,7 +659,7 @@ void Replica::AskForVotes() {
   // A pull that waits for its sender must not hold it back: that may be the leader who is gone.
   if (!peers_.MayCampaign(view()) || !MayVote() || fetcher_.IsStoringAPart(view()))
     return election_.Rearm(now_);
-  const bool lets_others_first = machine_.IsHeldUp(options_, now_) || Differs();  // [C4]
+  const bool lets_others_first = WouldLeadPoorly() || Differs();  // [C4]
   if (lets_others_first && !election_.IsOverdue(now_)) return election_.Rearm(now_);
   outbox_.SendToAll(voters(), election_.Ask(now_, proposer_.NextBallot(highest_seen_)));
 }

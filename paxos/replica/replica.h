@@ -66,6 +66,9 @@ class Replica {
   void OnDurable(Instant now, PersistSeq seq);
   // Its node says how much of the output waits for the state machine.
   void OnBacklog(const detail::OwnMachine& machine) { machine_ = machine; }
+  // Internal. While new clients cannot reach this node, it is nobody's successor, whatever its
+  // priority, and lets others campaign first.
+  void OnReach(detail::Reach reach) { reach_ = reach; }
   void OnLinkUp(Instant now, NodeId peer);
   void OnLinkDown(Instant now, NodeId peer);
   // Internal. For a link on a trunk: right after OnLinkUp, and at each change (liveness/pings.h).
@@ -267,6 +270,7 @@ class Replica {
   }
   void On(NodeId from, const Heartbeat& message);
   [[nodiscard]] Slot PrefixToAcknowledge() const;
+  [[nodiscard]] bool WouldLeadPoorly() const;
   void OnLeaderHeard(NodeId leader);
   void OnAck(NodeId from, const HeartbeatAck& ack, std::optional<Duration> lease);
   void On(NodeId from, const Preempted& message);
@@ -317,6 +321,7 @@ class Replica {
   detail::Outbox outbox_;
   detail::Outcomes outcomes_;
   detail::OwnMachine machine_;
+  detail::Reach reach_ = detail::Reach::kOpen;
 
   Election election_;
   detail::Fetcher fetcher_;

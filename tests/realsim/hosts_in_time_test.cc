@@ -325,17 +325,54 @@ TEST(HostsInTimeTest, AStartThatWasHeldUpDelaysNoLaterRestart) {
   });
 }
 
+std::string CallOfANewClient() {
+  return RunOn(kernel().AddMachine("newcomer"), [] {
+    const auto client = service::Client::Make(
+        {.servers = kServers, .cluster = "0", .timeout = 20s, .log = nullptr});
+    return (*client)->Call("").get().value_or("no answer");
+  });
+}
+
 TEST(HostsInTimeTest, ALeaderWithoutDescriptorsHandsOverOnceANewClientWaits) {
   ForSomeSeeds([](Fleet& fleet) {
     fleet.machines[fleet.leader[0]]->descriptors_max = 8;
     Pass(5s);
     PAXOS_CHECK("FLEET", fleet.leads == 0, fleet.leads);
-    const std::string reply = RunOn(kernel().AddMachine("newcomer"), [] {
+    const std::string reply = CallOfANewClient();
+    PAXOS_CHECK("FLEET", reply == "2", reply);
+  });
+}
+
+TEST(HostsInTimeTest, APriorityDoesNotBringTheLeadBackToAServerWithoutDescriptors) {
+  ForSomeSeeds([](Fleet& fleet) {
+    const std::size_t preferred = fleet.leader[0];
+    const std::string raised = RunOn(kernel().AddMachine("operator"), [] {
       const auto client =
           service::Client::Make({.servers = kServers, .cluster = "0", .log = nullptr});
-      return (*client)->Call("").get().value_or("no answer");
+      const NodeId leader = (*client)->AskForMembers().get()->leader.value_or(NodeId{});
+      const auto changed = (*client)->ChangeMembers(UpdateMember{.node = leader, .priority = 9});
+      return changed.get() ? "ok" : "failed";
     });
-    PAXOS_CHECK("FLEET", reply == "2", reply);
+    PAXOS_CHECK("FLEET", raised == "ok", raised);
+    const auto limit = std::exchange(fleet.machines[preferred]->descriptors_max, 8);
+    PAXOS_CHECK("FLEET", CallOfANewClient() == "2");
+    Pass(2s);
+    fleet.leads = 0;
+    Pass(30s);
+    PAXOS_CHECK("FLEET", fleet.leads == 0 && fleet.leader[0] != preferred, fleet.leads);
+    fleet.machines[preferred]->descriptors_max = limit;
+    Pass(10s);
+    PAXOS_CHECK("FLEET", fleet.leader[0] == preferred);
+  });
+}
+
+TEST(HostsInTimeTest, TwoServersWithoutDescriptorsDoNotPassTheLeadToEachOther) {
+  ForSomeSeeds([](Fleet& fleet) {
+    const std::size_t well = fleet.leader[0] == 2 ? 1 : 2;
+    for (std::size_t host = 0; host < kHosts; ++host)
+      if (host != well) fleet.machines[host]->descriptors_max = 8;
+    PAXOS_CHECK("FLEET", CallOfANewClient() == "2");
+    PAXOS_CHECK("FLEET", fleet.leader[0] == well);
   });
 }
 
