@@ -225,7 +225,7 @@ Status Mover::RefuseSecondReplica() const {
 }
 
 // [M3] A replica that differs still votes, and it stops before the leader hears of any change. An
-// idle disk that hangs looks ready, so each other voter must have written since the last look.
+// idle disk that hangs looks ready, so a majority must have written since the last look.
 Status Mover::CheckMajorityWithout(const MemberInfo& member) {
   const bool needs_proof = replica_->verdict.state == ServerState::kDiffering;
   const std::map<NodeId, PersistSeq> before = std::exchange(durable_, {});

@@ -233,7 +233,7 @@ void SupervisedGroup::StartLater(const Status& why) {
   if (is_parked_ || !host().groups.Describe(name_)) return;  // without a note it has no directory
   pause_ = std::clamp(2 * pause_, kRestartPauseMin, kRestartPauseMax);
   const Duration pause = pause_ + 4 * std::min(start_time_, earlier_start_time_);
-  earlier_start_time_ = start_time_;
+  earlier_start_time_ = std::exchange(start_time_, {});  // the next try may not get to a start
   Say(Severity::kError, "it does not run, and is tried again in " +
                             std::to_string(pause / std::chrono::seconds{1}) +
                             " s: " + why.message());
