@@ -29,7 +29,7 @@ void Fetcher::WantAll(const ReplicaView& view) {
 
 // WantAll has backed off while these slots did not exist. Any other fetch keeps its pace.
 void Fetcher::WantOnly(Slot target, NodeId source) {
-  if (WantsSlotsAbove(kBeyondAnyLog.prev()) && !IsPulling()) Stop();
+  if (WantsAll() && !IsPulling()) Stop();
   Want(target, source);
 }
 
@@ -65,8 +65,9 @@ NodeId Fetcher::WhomToFetchFrom(const ReplicaView& view) const {
   std::stable_partition(nodes.begin(), nodes.end(), [&](NodeId node) {
     return !view.configurations().newest().IsReadReplica(node);  // [M2] it may be far away
   });
+  const bool asks_anybody = view.learner.IsHealing() || WantsAll();
   for (const NodeId peer : heard_)
-    if (view.learner.IsHealing() && !view.everyone().Lists(peer)) nodes.push_back(peer);
+    if (asks_anybody && !view.everyone().Lists(peer)) nodes.push_back(peer);
   return catch_up_.Whom(nodes, view.self());
 }
 

@@ -32,7 +32,8 @@ class Fetcher {
   void WantAll(const ReplicaView& view);
   // As Want, and ends WantAll.
   void WantOnly(Slot target, NodeId source);
-  void OnHeardWhileHealing(NodeId peer) { heard_.insert(peer); }
+  // For WantWhatIsLost and WantAll. The peer may be a member that the own log does not name yet.
+  void OnHeard(NodeId peer) { heard_.insert(peer); }
   // At the end of a turn: sends the questions that are due.
   void Fetch(const ReplicaView& view, Outbox& outbox);
   // Then, for a machine on disk, since nobody can tell how long a database takes to load.
@@ -85,6 +86,7 @@ class Fetcher {
  private:
   void Store(Outbox& outbox, const SnapshotPart& part);
   void PullSnapshot(const ReplicaView& view, Outbox& outbox);
+  [[nodiscard]] bool WantsAll() const { return WantsSlotsAbove(kBeyondAnyLog.prev()); }
   [[nodiscard]] NodeId WhomToFetchFrom(const ReplicaView& view) const;
 
   CatchUp catch_up_;

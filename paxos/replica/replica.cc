@@ -85,7 +85,7 @@ void Replica::Receive(Instant now, const Envelope& envelope) {
   if (!peers_.Admit(view(), outbox_, envelope)) return;  // [N1] [U1]
   if (log_checks_.Ignores(view(), envelope)) return;     // [C3]
   const NodeId from = envelope.from;
-  if (IsHealing()) fetcher_.OnHeardWhileHealing(from);
+  if (IsHealing() || (doubt_ && !everyone().Lists(from))) fetcher_.OnHeard(from);
   if (IsHealing() && !IsOfUseWhileHealing(envelope.message)) return;  // [H1]
   if (doubt_ && TakeInDoubt(from, envelope.message)) return;          // [N2]
   // [N2] A recovery needs this node's promise. Voters with shorter read leases may elect a leader
@@ -699,7 +699,7 @@ void Replica::OnLinkUp(Instant now, NodeId peer) {
   if (doubt_) doubt_->OnSignOfLife(view(), peer);
   log_checks_.SendSoon();
   EndRest();
-  if (IsHealing()) fetcher_.OnHeardWhileHealing(peer);  // [H1] it may be waiting to be asked too
+  if (IsHealing()) fetcher_.OnHeard(peer);  // [H1] it may be waiting to be asked too
   proposer_.SendAgainTo(configurations(), peer);
 }
 

@@ -192,6 +192,16 @@ class UncleanStopTest : public DoubtTest {
   }
 };
 
+// n4 has replaced n1, and n3 is down. So n2 and n4 are a majority, of which only n4 knows.
+TEST_F(UncleanStopTest, N2_FetchesFromAVoterThatHasJoinedWhileItWasAway) {
+  RestartWith({});
+  Hear(n4, PreVote{B(2, 4)});
+  bool has_asked = false;
+  for (const Instant end = now_ + 20s; now_ < end && !has_asked; has_asked = Sent<FetchChosen>(n4))
+    Wait(options_.retransmit_interval);
+  EXPECT_TRUE(has_asked);
+}
+
 TEST_F(UncleanStopTest, N2_ElectsNoLeaderBeforeItHasRecovered) {
   Hear(n3, Prepare{B(2, 3)});
   EXPECT_FALSE(Sent<Promise>(n3));
