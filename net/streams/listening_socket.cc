@@ -76,7 +76,9 @@ void ListeningSocket::Pause() {
   pause_.SetAfter(options_.accept_pause, [this] { Accept(); });
   const Instant now = Now();
   stuck_since_ = detail::IsReadable(fd_) ? std::min(stuck_since_, now) : kNever;
-  if (stuck_since_ <= now - kUnableToAcceptAfter)
+  // One descriptor that became free has not ended the lack.
+  const bool goes_on = stuck_since_ != kNever && detail::IsUnableToAccept(now);
+  if (goes_on || stuck_since_ <= now - kUnableToAcceptAfter)
     unable_to_accept_until = now + 2 * options_.accept_pause;
 }
 
