@@ -179,7 +179,9 @@ bool Doubt::HasAllPromises(const ReplicaView& view) {
   reported_.clear();
   for (const auto& [slot, reported] : campaign.recovered) {
     const std::optional<Configuration> change = ConfigurationOf(*reported.entry);
-    if (!change) continue;
+    // [V1] The voters of a change that is void may never have a quorum.
+    const bool is_void = reported.entry->first_ballot < view.learner.position().last_first_ballot;
+    if (!change || is_void) continue;
     for (const MemberInfo& member : change->members)
       if (member.role == MemberRole::kVoter) promoted_[member.node] = slot;
     if (is_limited() && change->IsWellFormed()) reported_[slot] = change->voters();

@@ -65,9 +65,10 @@ NodeId Fetcher::WhomToFetchFrom(const ReplicaView& view) const {
   std::stable_partition(nodes.begin(), nodes.end(), [&](NodeId node) {
     return !view.configurations().newest().IsReadReplica(node);  // [M2] it may be far away
   });
-  const bool asks_anybody = view.learner.IsHealing() || WantsAll();
-  for (const NodeId peer : heard_)
-    if (asks_anybody && !view.everyone().Lists(peer)) nodes.push_back(peer);
+  for (const NodeId peer : heard_) {
+    if (!view.everyone().Lists(peer) && !view.configurations().WasRemoved(peer))
+      nodes.push_back(peer);
+  }
   return catch_up_.Whom(nodes, view.self());
 }
 

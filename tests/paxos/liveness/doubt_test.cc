@@ -195,6 +195,8 @@ class UncleanStopTest : public DoubtTest {
 // n4 has replaced n1, and n3 is down. So n2 and n4 are a majority, of which only n4 knows.
 TEST_F(UncleanStopTest, N2_FetchesFromAVoterThatHasJoinedWhileItWasAway) {
   RestartWith({});
+  Hear(n3, Heartbeat{B(1, 3), 1, S(20)});  // its last one
+  Hear(n3, ReadIndex{Last<AskReadIndex>().read, S(20)});
   Hear(n4, PreVote{B(2, 4)});
   bool has_asked = false;
   for (const Instant end = now_ + 20s; now_ < end && !has_asked; has_asked = Sent<FetchChosen>(n4))
@@ -256,6 +258,16 @@ TEST_F(UncleanStopTest, N2_NeedsAQuorumOfTheVotersOfAnAcceptedChange) {
   TimeUntilItPrepares([] {});
   Hear(n3, Promise{.ballot = Last<Prepare>().ballot, .accepted = {{S(1), B(1, 1), changing}}});
   EXPECT_TRUE(replica_->IsRecovering());
+}
+
+TEST_F(UncleanStopTest, N2_NeedsNoQuorumOfTheVotersOfAVoidChange) {
+  const Configuration change{.version = 1, .members = {{n1}, {n2}}};
+  const SharedEntry changing{Entry{B(1, 1), {}, {ConfigurationCommand(change)}}};
+  TimeUntilItPrepares([] {});
+  const Ballot ballot = Last<Prepare>().ballot;
+  Hear(n3, Promise{ballot, S(1), {}, {{S(2), B(1, 1), changing}}});
+  Hear(n3, ChosenRange{{{S(1), SharedEntry{Entry{B(2, 3), {}, {}}}}}});
+  EXPECT_FALSE(replica_->IsRecovering());
 }
 
 TEST_F(UncleanStopTest, N2_ASoleVoterDoesNotWait) {
