@@ -137,7 +137,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     env:
-      LAST_RELEASE: 9cb2be6241b099ec97ec6f38bb7453290c926651  # 0.4
+      LAST_RELEASE: cad0bf3f5218dfac8955e21b2b33f89773c2f2b1  # 0.5
     defaults:
       run:
         shell: bash  # with pipefail
