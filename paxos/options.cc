@@ -21,7 +21,8 @@ Status ValidateTimes(const ReplicaOptions& o) {
   if (o.retransmit_interval <= Duration{0}) return Bad("retransmit_interval must be above 0");
   if (o.own_disk_stall_max <= Duration{0}) return Bad("own_disk_stall_max must be above 0");
   if (o.backlog_wait_max <= Duration{0}) return Bad("backlog_wait_max must be above 0");
-  if (o.gather_max < Duration{0} || o.gather_max > o.heartbeat_interval)
+  const Duration gather_max = std::max(o.heartbeat_interval, ReplicaOptions{}.gather_max);
+  if (o.gather_max < Duration{0} || o.gather_max > gather_max)
     return Bad("gather_max must be from 0 to heartbeat_interval");
   return Status::Ok();
 }

@@ -109,9 +109,9 @@ struct ReplicaOptions {
   // State in one SnapshotPart.
   std::size_t snapshot_part_bytes = 512 * 1024;
 
-  // Nodes compare what they have replied whenever so many commands were applied. The same on every
-  // node of a cluster.
-  std::uint64_t commands_per_reply_check = 4096;
+  // Nodes compare what they have replied whenever so many commands were applied. Nodes with
+  // different values compare at the multiples that they have in common.
+  std::uint64_t commands_per_reply_check = 64;
 
   // Entries in the log; above this, commands are refused (kOverloaded), but for a sixteenth more
   // that is kept for what gives back and for duties (Urgency). Only a log that cannot be shortened
@@ -137,15 +137,15 @@ struct ReplicaOptions {
 
   // After a slot with at least `gather_commands_min` commands, the next one waits for up to
   // `gather_max` until it is nearly as full (gathering.h). With many clients, this saves about half
-  // of the syncs. 0: commands get a slot as soon as one is free. At most one heartbeat interval; a
-  // millisecond is a good choice.
-  Duration gather_max{};
+  // of the syncs. 0: commands get a slot as soon as one is free. At most one heartbeat interval, or
+  // a millisecond if that is longer.
+  Duration gather_max = milliseconds{1};
   std::size_t gather_commands_min = 8;
 
   // An Accept also says that the slot before it is chosen. If that one has at least so many
   // commands, a follower first syncs and sends its vote, and applies them in a turn of its own. So
-  // the leader does not wait for that work. 0: it always applies first. 16 is a good choice.
-  std::size_t vote_first_commands_min = 0;
+  // the leader does not wait for that work. 0: it always applies first.
+  std::size_t vote_first_commands_min = 16;
 
   // NodeEvents::OnProposal is called right after its command is applied, so the owner can answer
   // while the rest of the slot is applied. Outcomes keep their order: after a read, a refusal or a

@@ -46,7 +46,7 @@ ServerOptions OptionsOf(const RunPlan& plan, const ServeFlags& flags) {
   options.replica.gather_max = std::chrono::milliseconds{flags.gather_ms};
   options.replica.election_timeout_min = std::chrono::milliseconds{flags.election_timeout_ms};
   options.replica.election_timeout_max = 2 * options.replica.election_timeout_min;
-  options.replica.vote_first_commands_min = 16;
+  options.replica.commands_per_reply_check = 4096;  // as in the other releases' servers
   options.replica.reports_while_applying = true;
   options.replica.self = plan.self.id;
   options.replica.membership = plan.genesis.membership;

@@ -60,12 +60,9 @@ struct ServiceOptions {
   Log log = LogToStderr;
 
   // Time-outs and bounds. The service itself sets who the node and its members are, its levels, and
-  // its seeds. `replica.alpha` counts only for Init. `sessions` and
-  // `replica.commands_per_reply_check` must be the same on all servers, and `sessions` for ever.
-  SessionServerOptions tuning{.replica = {.commands_per_reply_check = 64,
-                                          .gather_max = std::chrono::milliseconds{1},
-                                          .vote_first_commands_min = 16},
-                              .age_check_interval = std::chrono::seconds{1}};
+  // its seeds. `replica.alpha` counts only for Init. Give all servers equal `sessions`, and never
+  // change those.
+  SessionServerOptions tuning{};
   storage::StorageOptions storage{};
 
   // Above 0, such as 250 ms on all servers: the leader answers questions without asking the others.

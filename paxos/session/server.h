@@ -50,7 +50,7 @@ struct SessionServerOptions {
   // age of its state [R2]. It costs a round of heartbeats, and no write. While a quorum is up, ages
   // then stay below about this time and one heartbeat. None: only the reads of clients tell the
   // age.
-  std::optional<Duration> age_check_interval{};
+  std::optional<Duration> age_check_interval = std::chrono::seconds{1};
   // For a Service: a leader whose state machine has been in one call, question or commit for so
   // long hands over to a server that keeps up.
   Duration machine_stall_max = std::chrono::seconds{10};

@@ -53,6 +53,8 @@ ExhaustStage::ExhaustStage(const ExhaustBounds& bounds, Doctored doctored, NodeI
   options_.life = self.value();
   options_.introductions_max = Duration{};  // no disk forgets here
   options_.alpha = bounds.alpha();
+  options_.gather_max = {};
+  options_.vote_first_commands_min = 0;
   options_.covered_log_bytes = 0;  // nothing is kept for the sake of peers
   if (bounds.snapshots > 0) options_.levels.core = kSnapshotLevel;
   if (bounds.joiners > 0) options_.levels.core = kMembersLevel;

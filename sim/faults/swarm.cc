@@ -204,6 +204,10 @@ Swarm DrawSwarm(std::uint64_t seed, const SwarmOptions& options) {
   // Enough to replace all founders.
   if (swarm.classes.Has(FaultClass::kMembers)) swarm.spares = 12;
 
+  // A run has few commands, so the defaults of these would seldom act. Some classes draw them.
+  swarm.replica.commands_per_reply_check = 4096;
+  swarm.replica.gather_max = {};
+  swarm.replica.vote_first_commands_min = 0;
   Random replica = Draws(seed, Part::kReplica);
   DrawTimes(replica, swarm.replica);
   ReplicaOptions tiny = swarm.replica;

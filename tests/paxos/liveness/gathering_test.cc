@@ -53,8 +53,8 @@ TEST_F(GatheringTest, NothingWaitsAfterASmallSlot) {
   EXPECT_EQ(Propose(1), Sizes{1});
 }
 
-TEST_F(GatheringTest, NothingWaitsByDefault) {
-  options_ = NodeOf(n1);
+TEST_F(GatheringTest, NothingWaitsWithoutATimeToGather) {
+  options_.gather_max = {};
   Lead();
   EXPECT_EQ(Propose(100), Sizes{100});
   EXPECT_EQ(Propose(1), Sizes{1});

@@ -45,7 +45,7 @@ class SessionServerTest : public testing::Test, public SessionServerEvents {
   static constexpr ConnectionId kBob{2};
 
   static SessionServerOptions Options() {
-    SessionServerOptions options;
+    SessionServerOptions options{.age_check_interval = std::nullopt};  // only the tests read
     options.replica.self = NodeId(1);
     options.replica.life = 1;
     options.replica.membership = Membership({NodeId(1)});
