@@ -19,13 +19,14 @@ if(NOT QUORATE_TESTS)
   set_target_properties(embedded_bench groups_bench PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
 
-# The servers and clients of bench/disk and bench/neighbours.
+# The servers and clients of bench/disk and bench/neighbours, and the program of bench/states.
 find_package(SQLite3 3.37)
 if(SQLite3_FOUND)
   quorate_program(disk_server LINK quorate::service quorate_rig SQLite::SQLite3)
   quorate_program(slow_service LINK quorate::service quorate_rig SQLite::SQLite3)
+  quorate_program(state_bench LINK quorate::service SQLite::SQLite3)
   if(NOT QUORATE_TESTS)
-    set_target_properties(disk_server slow_service PROPERTIES EXCLUDE_FROM_ALL ON)
+    set_target_properties(disk_server slow_service state_bench PROPERTIES EXCLUDE_FROM_ALL ON)
   endif()
 endif()
 

@@ -339,6 +339,14 @@ void AddNotedFork(NodeStatus& status) {
   SetVerdict(status, std::move(verdict));
 }
 
+void AddRefusedSnapshot(NodeStatus& status, const Status& why) {
+  if (why.ok() || why.reason() == ErrorReason::kNotComparable) return;
+  ServerVerdict verdict = status.verdict;
+  AddTrouble(verdict, "it cannot save its state, so its log is not cut: " + why.message(),
+             "Change the state or the program before the log is full");
+  SetVerdict(status, std::move(verdict));
+}
+
 ServerVerdict VerdictOfOlderServer(const NodeStatus& status) {
   if (status.health.no_progress.empty()) return {.state = ServerState::kServing, .is_ready = true};
   return {status.role == NodeRole::kFailed ? ServerState::kFailed : ServerState::kWaiting,

@@ -58,6 +58,8 @@ void AddAge(NodeStatus& status, std::optional<Duration> age,
             std::optional<Duration> check_interval);
 // [C3] An earlier process has met a fork, which the node forgets until it meets the other side.
 void AddNotedFork(NodeStatus& status);
+// [F1] Why the state machine does not save its state; ok if it does.
+void AddRefusedSnapshot(NodeStatus& status, const Status& why);
 // For the status of a server of release 0.4 or earlier, which sends no verdict.
 ServerVerdict VerdictOfOlderServer(const NodeStatus& status);
 

@@ -45,7 +45,9 @@ inline constexpr std::uint32_t kComparingLevel = 5;
 inline constexpr std::uint32_t kReadReplicaLevel = 5;
 // 7: the log has an instance id [N3], and a node tells its peers that its state differs [C4].
 inline constexpr std::uint32_t kInstanceLevel = 7;
-inline constexpr std::uint32_t kCoreLevel = kInstanceLevel;
+// 9: snapshots of typed machines and of SQLite may have forms that keep what older ones lost.
+inline constexpr std::uint32_t kExactStateLevel = 9;
+inline constexpr std::uint32_t kCoreLevel = kExactStateLevel;
 
 namespace detail {
 // Like 4, each later even level is the level before it with read leases on.

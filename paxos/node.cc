@@ -472,6 +472,7 @@ NodeStatus Node::status() const {
   status.role = role();
   status.applied = applier_.applied();
   status.durable = durable_;
+  detail::AddRefusedSnapshot(status, snapshots_.refused().why);
   if (!applier_.has_replayed()) detail::SetVerdict(status, detail::VerdictOfReplay());
   if (failed()) {
     status.failure = failure_->ToString();

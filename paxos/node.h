@@ -130,6 +130,10 @@ class Node final : public StorageEvents {
   void CompareStates(Slot since);
   // Why a snapshot was lost last; ok if none ever was.
   [[nodiscard]] const Status& snapshot_failure() const { return snapshots_.failure(); }
+  // Internal.
+  [[nodiscard]] const detail::RefusedSnapshot& refused_snapshot() const {
+    return snapshots_.refused();
+  }
   // For tests and operators: see Replica.
   void Campaign(Instant now);
   void Resign(Instant now);

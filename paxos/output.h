@@ -67,6 +67,7 @@ struct SnapshotWork {
   std::optional<SnapshotInfo> checkpoint{};
   // An earlier checkpoint, which is to be saved as a snapshot without bytes (snapshot.h).
   std::optional<SnapshotInfo> take_hollow{};
+  bool compares = false;  // [C4] `take` is for a comparison; not encoded either
   friend bool operator==(const SnapshotWork&, const SnapshotWork&) = default;
 
   [[nodiscard]] bool empty() const {

@@ -89,6 +89,7 @@ enum class ErrorReason : std::uint8_t {
   kDiskFull,          // an operator must make room on the disk
   kExists,            // a directory that is to be made is there already, and not empty
   kFellBehind,        // the servers have forgotten events that a subscriber has not read
+  kNotComparable,     // equal states of this state machine may have different snapshots
 };
 
 class [[nodiscard]] Status {

@@ -26,7 +26,7 @@
 
 #include "paxos/disk_state.h"
 #include "storage/sqlite/database.h"
-#include "storage/sqlite/dump.h"
+#include "storage/sqlite/dump_loader.h"
 #include "storage/sqlite/files.h"
 
 namespace paxos::storage {
@@ -271,6 +271,7 @@ class SqliteState : public DiskState {
       copied = detail::SqliteDump(database_->file()).ForEachPart([&](const auto& part) {
         return loader.Take(part);
       });
+      if (copied.ok()) copied = loader.Finish();
     }
     const Result<std::string> note = SqliteState::ReadNote();
     if (!failure().ok()) return failure();

@@ -557,15 +557,25 @@ endif()
 
 # The servers of each release beside this build's.
 if(QUORATE_PROGRAMS)
-  set(releases 0.1 0.2 0.3 0.4)
+  set(releases 0.1 0.2 0.3 0.4 0.5)
   set(commits b7fad76822e1d18905187600786f3d34a5019d29 51a09808393d1495a7668f75aef2ed38ca34ad63
-    4077156eaaa7c04b582307ca056dca01de161215 9cb2be6241b099ec97ec6f38bb7453290c926651)
+    4077156eaaa7c04b582307ca056dca01de161215 9cb2be6241b099ec97ec6f38bb7453290c926651
+    cad0bf3f5218dfac8955e21b2b33f89773c2f2b1)
   foreach(release commit IN ZIP_LISTS releases commits)
     set(name ReleasedServersTest.AClusterIsUpgradedNodeByNode/${release})
     add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/released_servers_test
       ${commit} $<TARGET_FILE_DIR:lockd> ${CMAKE_CURRENT_BINARY_DIR}/released-${release})
     set_tests_properties(${name} PROPERTIES LABELS install SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
   endforeach()
+
+  add_executable(upgraded embed/upgraded.cc)
+  target_link_libraries(upgraded PRIVATE quorate::service SQLite::SQLite3)
+  add_dependencies(quorate_tests upgraded)
+  list(GET commits -1 last_release)
+  add_test(NAME EmbedTest.U1_ProgramsAreUpgradedServerByServer COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/upgrade_test
+    ${last_release} $<TARGET_FILE:upgraded> ${CMAKE_CURRENT_BINARY_DIR}/released-0.5)
+  set_tests_properties(EmbedTest.U1_ProgramsAreUpgradedServerByServer PROPERTIES
+    LABELS install SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 
   # release_fixtures(<release> <what its history has>): what write_fixtures has written.
   function(release_fixtures release history)
@@ -580,6 +590,7 @@ if(QUORATE_PROGRAMS)
   endfunction()
   release_fixtures(0.3 "17 calls, 4 beliefs")
   release_fixtures(0.4 "9 calls, 1 beliefs")
+  release_fixtures(0.5 "9 calls, 1 beliefs")
 endif()
 
 # Of the last commit, as a user would get it.

@@ -39,14 +39,15 @@ const std::vector<Leak>& AllLeaks() {
 
 // The archives of typed machines name the types that users may have, and compute with none. Where
 // the simulator's folders are does not reach a run, and nor does the address of a string that is
-// freed.
+// freed, or of the stack.
 const layering::Files& SimulatedFiles() {
   static const layering::Files files =
       layering::PureLockService()
           .And({"paxos/.*", "sim/.*"})
           .Except({"paxos/large_string\\.cc", "paxos/threads\\.h", "paxos/typed/call_archive\\..*",
                    "paxos/typed/state_archive\\..*", "paxos/typed/standard_types\\.h",
-                   "sim/paxsim/.*", "sim/real/.*", "sim/tools/.*", "sim/machine/folders\\..*"});
+                   "paxos/typed/state/.*", "paxos/stack\\..*", "sim/paxsim/.*", "sim/real/.*",
+                   "sim/tools/.*", "sim/machine/folders\\..*"});
   return files;
 }
 

@@ -30,6 +30,7 @@ const std::vector<Part>& Parts() {
       {"paxos/threads", Files({"paxos/threads\\.h"}), std::regex(kPosix + "|" + kStd)},
       {"paxos/large_string", Files({"paxos/large_string\\.cc"}),
        std::regex("\"paxos/.*|<sys/mman\\.h>|" + kStd)},
+      {"paxos/stack", Files({"paxos/stack\\.cc"}), std::regex("\"paxos/.*|<pthread\\.h>|" + kStd)},
       {"paxos/typed", Files({"paxos/typed/.*"}),
        std::regex("\"paxos/.*|<boost/(serialization|archive|core)/.*|" + kStd)},
       {"paxos", Files({"paxos/.*"}), std::regex("\"paxos/.*|" + kIntrinsics + "|" + kStd)},
@@ -107,8 +108,9 @@ struct Ban {
 const std::vector<Ban>& Bans() {
   static const std::vector<Ban> bans = {
       {Files({"paxos/.*", "sim/.*"})
-           .Except({"paxos/threads\\.h", "paxos/typed/standard_types\\.h", "sim/locks/.*",
-                    "sim/paxsim/.*", "sim/real/.*"}),
+           .Except({"paxos/threads\\.h", "paxos/typed/standard_types\\.h",
+                    "paxos/typed/state/containers\\.h", "sim/locks/.*", "sim/paxsim/.*",
+                    "sim/real/.*"}),
        {"system_clock", "rand(", "srand(", "random_device", "sleep_for", "sleep_until",
         "unordered_", "mutex", "shared_mutex", "thread", "jthread"}},
       // Threads begin in StartThread, which names them.

@@ -6,6 +6,7 @@
 #include "net/service/admin/download.h"
 #include "net/service/admin/in_sessions.h"
 #include "net/service/admin/salvage.h"
+#include "net/service/admin/scratch_copy.h"
 #include "net/service/admin/stored_state.h"
 #include "net/service/admin/verify.h"
 #include "net/service/client/shared_connections.h"
@@ -33,15 +34,40 @@ bool IsNewsOfMembers(std::string_view bytes) {
 }
 
 // The first start would load it too, but a backup that cannot be read is to show here.
-Status LoadDatabase(const std::string& directory, const Setup& setup, const SnapshotInfo& first,
-                    StateSource& state, SessionTable& sessions, ServiceMachine& inside) {
+Status LoadDatabase(const std::string& directory, std::string_view note, StateSource& state,
+                    SessionTable& sessions, ServiceMachine& inside) {
   if (Status opened = detail::OpenDatabase(inside, directory); !opened.ok()) return opened;
   DiskState& database = *sessions.disk_state();
   const std::unique_ptr<LoadedState> loaded = database.PrepareLoad();
   Status status = loaded->Load(state);
-  const paxos::detail::NoteOwner owner{setup.cluster, setup.genesis().digest()};
-  if (status.ok()) status = loaded->Commit(NoteOf(owner, first));
+  if (status.ok()) status = loaded->Commit(note);
   return status.ok() ? database.SwitchTo(*loaded) : status;
+}
+
+// Where a machine on disk makes its database, and the note of its first checkpoint.
+struct DatabasePlace {
+  std::string directory{};
+  std::string note{};
+};
+
+// The machine ends with this, so its database is closed afterwards.
+Status LoadBackup(const ServiceOptions& options, const std::string& path, StateSource state,
+                  std::unique_ptr<ServiceMachine> machine, const DatabasePlace& place) {
+  const auto load = [&](SessionTable& table, ServiceMachine& inside) {
+    const Status loaded = inside.disk_state() != nullptr
+                              ? LoadDatabase(place.directory, place.note, state, table, inside)
+                              : table.RestoreFrom(state);
+    return loaded.Annotate("the state machine cannot read " + path);
+  };
+  return detail::InSessions(options, std::move(machine), load);
+}
+
+Status CheckLevelOfBackup(const ServiceOptions& options, const std::string& path,
+                          const SnapshotInfo& backup, const ServiceMachine* machine) {
+  const std::uint32_t level = backup.position.levels.machine;
+  if (level <= detail::WithLevelOf(options, machine).machine_level) return Status::Ok();
+  return {ErrorCode::kForeign,
+          path + " needs a program with machine_level " + std::to_string(level)};
 }
 
 // The log begins behind slot 1, for which the state stands, and has ballots of its own.
@@ -105,6 +131,21 @@ Result<BackupInfo> CheckBackup(const std::string& path) {
   return detail::BackupInfoOf(backup->snapshot());
 }
 
+Result<BackupInfo> CheckBackup(const std::string& path, std::unique_ptr<ServiceMachine> machine,
+                               const ServiceOptions& options) {
+  auto backup = storage::detail::OpenBackupFile(path);
+  if (!backup) return backup.error();
+  Status status = CheckLevelOfBackup(options, path, backup->snapshot(), machine.get());
+  detail::ScratchCopy scratch;
+  const bool is_on_disk = machine != nullptr && machine->disk_state() != nullptr;
+  if (status.ok() && is_on_disk) status = scratch.MakeEmpty();
+  if (!status.ok()) return status;
+  status = LoadBackup(options, path, storage::detail::SourceOf(*backup), std::move(machine),
+                      {.directory = scratch.path()});
+  if (status.ok()) return detail::BackupInfoOf(backup->snapshot());
+  return status.reason() == ErrorReason::kDiskFull ? scratch.OfOriginal(status) : status;
+}
+
 Status Restore(const ServiceOptions& options, const Founding& founding, const std::string& path,
                std::unique_ptr<ServiceMachine> machine) {
   auto backup = storage::detail::OpenBackupFile(path);
@@ -116,23 +157,12 @@ Status Restore(const ServiceOptions& options, const Founding& founding, const st
                                              ". Give all founders the same backup"};
   }
   const SnapshotInfo first = FirstSnapshotOf(backup->snapshot());
-  if (first.position.levels.machine > detail::WithLevelOf(options, machine.get()).machine_level) {
-    return {ErrorCode::kForeign, path + " needs a program with machine_level " +
-                                     std::to_string(first.position.levels.machine)};
-  }
+  if (Status s = CheckLevelOfBackup(options, path, first, machine.get()); !s.ok()) return s;
   const auto state = [&] { return storage::detail::SourceOf(*backup); };
-  const std::string unreadable = "the state machine cannot read " + path;
   const bool is_on_disk = machine != nullptr && machine->disk_state() != nullptr;
-  // The machine ends with this, so its database is closed before the files move.
   const auto load = [&](const std::string& draft, const Setup& setup) {
-    return detail::InSessions(
-        options, std::move(machine), [&](SessionTable& table, ServiceMachine& inside) {
-          StateSource source = state();
-          const Status loaded = is_on_disk
-                                    ? LoadDatabase(draft, setup, first, source, table, inside)
-                                    : table.RestoreFrom(source);
-          return loaded.Annotate(unreadable);
-        });
+    const paxos::detail::NoteOwner owner{setup.cluster, setup.genesis().digest()};
+    return LoadBackup(options, path, state(), std::move(machine), {draft, NoteOf(owner, first)});
   };
   const Result<Setup> setup = detail::PrepareToFound(options, founding);
   if (!setup) return setup.error();

@@ -24,7 +24,8 @@ namespace paxos::service {
 
 // Has all servers save their state at one slot, and compares the checksums [C4]. Check AreAllSame
 // of the result, and print Describe of it. A server that differs is not stopped. It takes what
-// Backup takes, and a machine whose equal states have equal snapshots.
+// Backup takes. ErrorReason::kNotComparable: equal states of the machine may have different
+// snapshots, as with an unordered container, or the leader cannot save its state.
 Result<StateComparison> Verify(const ClientOptions& options);
 
 struct BackupInfo {
@@ -41,6 +42,11 @@ struct BackupInfo {
 Result<BackupInfo> Backup(const ClientOptions& options, const std::string& path);
 // Checks all of the file. kDamaged: it is not whole, or no backup.
 Result<BackupInfo> CheckBackup(const std::string& path);
+// Also proves that Restore can use it: loads it into `machine`, which is used up. A machine on disk
+// loads into TMPDIR, and kOverloaded says that this has failed. Of `options`, only `machine_level`
+// and `tuning.sessions` are read.
+Result<BackupInfo> CheckBackup(const std::string& path, std::unique_ptr<ServiceMachine> machine,
+                               const ServiceOptions& options = {});
 
 // In place of Service::Init: makes the directory of a founder of a new cluster, which begins with
 // the backup's state. The cluster's name must end in BackupInfo::tag. So founders with different

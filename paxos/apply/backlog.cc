@@ -21,10 +21,13 @@ void Backlog::Add(Instant now, Output& output, PersistSeq issued) {
     steps_.push_back({.at = *work.restore, .after = issued, .restores = true});
   }
   if (work.checkpoint) {
-    steps_.push_back(
-        {.at = *work.checkpoint, .after = issued, .commits = true, .saves = work.take.has_value()});
+    steps_.push_back({.at = *work.checkpoint,
+                      .after = issued,
+                      .commits = true,
+                      .saves = work.take.has_value(),
+                      .compares = work.compares});
   } else if (work.take) {
-    steps_.push_back({.at = *work.take, .saves = true});
+    steps_.push_back({.at = *work.take, .saves = true, .compares = work.compares});
   }
   for (Delivery& delivery : output.apply) {
     const std::size_t bytes = EncodedSizeBound(*delivery.entry);

@@ -26,6 +26,7 @@ struct StateStep {
   bool restores = false;  // the state is replaced by a loaded snapshot
   bool commits = false;   // a checkpoint
   bool saves = false;     // the state becomes a snapshot
+  bool compares = false;  // whose checksum is compared [C4]
 };
 
 // The commands that the state machine gets.

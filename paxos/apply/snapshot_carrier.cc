@@ -1,6 +1,7 @@
 #include "paxos/apply/snapshot_carrier.h"
 
 #include "paxos/check.h"
+#include "paxos/snapshots/save_purpose.h"
 
 namespace paxos::detail {
 namespace {
@@ -110,6 +111,7 @@ std::optional<Status> SnapshotCarrier::Do(Applier& applier, const StateStep& ste
 }
 
 Saved SnapshotCarrier::Save(const Applier& applier, const StateStep& step) {
+  const SavingFor purpose({step.at.position.levels.core, step.compares});
   if (!step.commits) return machine_.Freeze();
   // [K3] Another thread may have met damage.
   if (Status failure = applier.failure(); !failure.ok()) return failure;
@@ -174,9 +176,19 @@ DamageStatus SnapshotCarrier::damage(const Replica& replica) const {
   return {damage_.found, damage_.last, replica.compaction().IsDamaged(), replica.IsHealing()};
 }
 
+void SnapshotCarrier::OnSaved(const SnapshotInfo& snapshot) {
+  saved_.push_back(snapshot);
+  if (snapshot.bytes > 0) refused_ = {};
+}
+
 void SnapshotCarrier::OnLost(Replica& replica, Instant now, Slot mark, const Status& why) {
+  const bool is_refused = why.code() == ErrorCode::kInternal && replica.compaction().IsTaking(mark);
+  const bool is_harmless = why.reason() == ErrorReason::kNotComparable;
   replica.OnSnapshotLost(now, mark);
-  if (why.code() == ErrorCode::kTimeout) replica.OnSnapshotTimedOut();
+  if (why.code() == ErrorCode::kTimeout || is_harmless) replica.OnSnapshotTimedOut();
+  if (is_refused || is_harmless) refused_ = {mark, why};
+  if (is_harmless) return;
+  if (is_refused) replica.AskForSnapshot();  // so the verdict ends when the state fits again
   failure_ = why;
   is_loss_new_ = true;
 }

@@ -16,6 +16,11 @@
 
 namespace paxos::detail {
 
+struct RefusedSnapshot {
+  Slot mark{};   // 0: there is none
+  Status why{};  // with ErrorReason::kNotComparable, only a comparison was refused
+};
+
 class SnapshotCarrier {
  public:
   SnapshotCarrier(Storage& storage, StateMachine& machine)
@@ -36,7 +41,7 @@ class SnapshotCarrier {
                            std::size_t bytes_max);
 
   // What the storage tells.
-  void OnSaved(const SnapshotInfo& snapshot) { saved_.push_back(snapshot); }
+  void OnSaved(const SnapshotInfo& snapshot);
   void OnLost(Replica& replica, Instant now, Slot mark, const Status& why);
 
   // ---- damage [H1]. The first returns `error` with what is done about it.
@@ -58,6 +63,8 @@ class SnapshotCarrier {
   // Why a snapshot was lost last, and whether that has happened since the last question.
   [[nodiscard]] const Status& failure() const { return failure_; }
   bool TakeNewLoss() { return std::exchange(is_loss_new_, false); }
+  // The last snapshot that the state machine itself has refused, unless a later one was saved.
+  [[nodiscard]] const RefusedSnapshot& refused() const { return refused_; }
 
  private:
   Status Restore(Applier& applier, const SnapshotInfo& snapshot);
@@ -78,6 +85,7 @@ class SnapshotCarrier {
   Instant next_reload_ = kNever;
   bool is_reloading_ = false;
   Status failure_;
+  RefusedSnapshot refused_;
   bool is_loss_new_ = false;
   DamageStatus damage_;
 };

@@ -33,6 +33,8 @@ ComparisonAnswer AnswerComparison(Node& node, const ComparisonRequest& request) 
   if (IsBeingUpgraded(replica))
     return {.obstacle = "states can be compared only once all servers have been upgraded"};
   answer.since = request.since != Slot{} ? request.since : replica.proposer().leading()->next_slot;
+  if (const RefusedSnapshot& refused = node.refused_snapshot(); refused.mark >= answer.since)
+    return {.obstacle = refused.why.message(), .is_final = true};
   // Those that are still saving would skip a further comparison.
   if (answer.comparison.slot < answer.since && !answer.comparison.Has(Likeness::kSaving))
     node.CompareStates(answer.since);

@@ -94,6 +94,7 @@ void StoredLog::OnComparison(const ReplicaView& view, Outbox& outbox, bool may_s
   compared_.step = ComparedState::Step::kSaving;
   compaction_.OnTaken(at.mark);
   outbox.snapshots().take = at;
+  outbox.snapshots().compares = true;
   if (!checkpoints_) return;
   outbox.PersistMark(view.prefix());  // [K2]
   outbox.snapshots().checkpoint = at;

@@ -22,7 +22,8 @@
 //   void OnSessionsEnd(const std::vector<SessionId>&, Context&)     their waiting calls are gone
 //   static constexpr std::uint32_t kLevel   the program's machine level [U1]. A type of call or
 //                                           question with a kLevel is refused below that level.
-//   static constexpr bool kHasEqualSnapshots     false if the state has an unordered container
+//   static constexpr bool kHasEqualSnapshots     whether Verify may compare the state [C4].
+//                                                Unset: unless it has an unordered container
 #pragma once
 
 #include <boost/core/demangle.hpp>
@@ -161,17 +162,19 @@ class Typed final : public ServiceMachine {
     if constexpr (kIsOnDisk) {
       return sink(SnapshotOf(*logic_));
     } else {
-      return detail::SaveState(*logic_, kLevel, sink);
+      constexpr bool kVouches = requires { Logic::kHasEqualSnapshots; };
+      return detail::SaveState(
+          *logic_, kLevel, {detail::CurrentSavePurpose(), kVouches && HasEqualSnapshots()}, sink);
     }
   }
   Status RestoreFrom(StateSource& snapshot) override {
     if constexpr (kIsOnDisk) {
       return RestoreInto(*logic_, snapshot);
     } else {
-      auto restored = std::make_unique<Logic>();
-      Status loaded = detail::LoadState(*restored, kLevel, snapshot);
-      if (loaded.ok()) logic_ = std::move(restored);
-      return loaded;
+      auto restored = detail::LoadState<Logic>(kLevel, snapshot);
+      if (!restored) return restored.error();
+      logic_ = *std::move(restored);
+      return Status::Ok();
     }
   }
   [[nodiscard]] std::string Snapshot() const override {

@@ -76,9 +76,9 @@ void serialize(Archive& ar, std::chrono::duration<Rep, Period>& duration, unsign
 template <class Archive, class Clock, class Duration>
 requires std::is_class_v<Archive>
 void serialize(Archive& ar, std::chrono::time_point<Clock, Duration>& point, unsigned /*version*/) {
-  Duration since = point.time_since_epoch();
-  ar& make_nvp("since", since);
-  point = std::chrono::time_point<Clock, Duration>(since);
+  // Not through a copy: where Boost tracks durations, it would take the next copy for the same one.
+  static_assert(std::is_standard_layout_v<std::chrono::time_point<Clock, Duration>>);
+  ar& make_nvp("since", reinterpret_cast<Duration&>(point));
 }
 
 template <class Archive, class T>

@@ -1,15 +1,16 @@
 // How the state of a typed machine is saved: as a stream, by Boost.Serialization's binary archives.
 // These trust their input, which is right for snapshots, since those come from peers and have
 // checksums. But they misread what another kind of machine or a newer program has written. So a
-// snapshot begins with a record that says what wrote it, and that is checked first.
+// snapshot begins with a record that says what wrote it, and that is checked first. The folder
+// state/ has what makes every value come back as it was.
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <bit>
-#include <boost/archive/binary_iarchive.hpp>
-#include <boost/archive/binary_oarchive.hpp>
 #include <cstdint>
 #include <exception>
+#include <memory>
 #include <streambuf>
 #include <string>
 
@@ -17,6 +18,10 @@
 #include "paxos/state_source.h"
 #include "paxos/typed/described.h"
 #include "paxos/typed/standard_types.h"
+#include "paxos/typed/state/archives.h"
+#include "paxos/typed/state/containers.h"
+#include "paxos/typed/state/pointers.h"
+#include "paxos/typed/state/values.h"
 
 namespace paxos::detail {
 
@@ -29,8 +34,12 @@ inline std::uint16_t BoostArchiveVersion() {
   return version;
 }
 
+inline std::string FormatOf(StateForm form) {
+  return "quorate typed state " + std::to_string(static_cast<int>(form));
+}
+
 struct StateWriter {
-  std::string format = "quorate typed state 1";
+  std::string format = FormatOf(StateForm::kExact);
   std::uint32_t level = 1;  // of the machine
   std::uint16_t archive_version = BoostArchiveVersion();
   std::array<std::uint8_t, 5> abi = {std::endian::native == std::endian::little, sizeof(long),
@@ -38,93 +47,113 @@ struct StateWriter {
   friend PAXOS_SERIALIZE(StateWriter, format, level, archive_version, abi);
 };
 
-inline Status CheckWriter(StateSource& snapshot, const StateWriter& own) {
+inline Result<StateForm> CheckWriter(StateSource& snapshot, const StateWriter& own) {
+  const auto foreign = [](const std::string& why) { return Status(ErrorCode::kForeign, why); };
   const Result<std::string> record = snapshot.ReadRecord();
   const Result<StateWriter> writer = record ? Decode<StateWriter>(*record) : record.error();
-  if (!writer || writer->format != own.format)
-    return {ErrorCode::kForeign, "it was not written by a typed machine in memory"};
+  const bool is_first_form = writer && writer->format == FormatOf(StateForm::kFirst);
+  if (!writer || (writer->format != own.format && !is_first_form))
+    return foreign(
+        "it was not written by a typed machine in memory, or a newer release has written it");
   if (writer->level > own.level) {
-    return {ErrorCode::kForeign, "it was written by a program of machine level " +
-                                     std::to_string(writer->level) + ", and this one has level " +
-                                     std::to_string(own.level) + ": upgrade this server"};
+    return foreign("it was written by a program of machine level " + std::to_string(writer->level) +
+                   ", and this one has level " + std::to_string(own.level) +
+                   ": upgrade this server");
   }
   if (writer->archive_version > own.archive_version) {
-    return {ErrorCode::kForeign,
-            "it was written with a newer Boost.Serialization: build this server with that one too"};
+    return foreign(
+        "it was written with a newer Boost.Serialization: build this server with that one too");
   }
-  if (writer->abi == own.abi) return Status::Ok();
-  return {ErrorCode::kForeign,
-          "it was written on a machine with another byte order or word size, and Boost's binary "
-          "archives are not portable: run all servers on one architecture"};
+  if (writer->abi == own.abi) return is_first_form ? StateForm::kFirst : StateForm::kExact;
+  return foreign(
+      "it was written on a machine with another byte order or word size, and Boost's binary "
+      "archives are not portable: run all servers on one architecture");
 }
 
-inline constexpr std::size_t kStatePieceBytes = 256 * 1024;
+inline std::string WhyBoostRefuses(const boost::archive::archive_exception& error,
+                                   const StateOutput& archive) {
+  using Error = boost::archive::archive_exception;
+  if (error.code == Error::pointer_conflict)
+    return "serialize names a pointer before the member or container that it points into";
+  const bool is_unknown =
+      error.code == Error::unregistered_class || error.code == Error::unregistered_cast;
+  if (!is_unknown || archive.last_pointee() == nullptr) return error.what();
+  return error.what() + (". The last smart pointer was to " + NameOfType(*archive.last_pointee()));
+}
 
-class SinkBuffer final : public std::streambuf {
- public:
-  explicit SinkBuffer(const FrozenState::Sink& sink) : sink_(sink) {}
-
-  const Status& Flush() {
-    if (status_.ok()) status_ = sink_(piece_);
-    piece_.clear();
-    return status_;
-  }
-
- private:
-  std::streamsize xsputn(const char* bytes, std::streamsize count) override {
-    piece_.append(bytes, static_cast<std::size_t>(count));
-    return piece_.size() < kStatePieceBytes || Flush().ok() ? count : 0;
-  }
-
-  const FrozenState::Sink& sink_;
-  std::string piece_;
-  Status status_;
-};
-
-class SourceBuffer final : public std::streambuf {
- public:
-  explicit SourceBuffer(StateSource& source) : source_(source) {}
-
- private:
-  int_type underflow() override {
-    piece_ = source_.Read(kStatePieceBytes).value_or("");
-    setg(piece_.data(), piece_.data(), piece_.data() + piece_.size());
-    return piece_.empty() ? traits_type::eof() : traits_type::to_int_type(piece_.front());
-  }
-
-  StateSource& source_;
-  std::string piece_;
-};
-
+// kInternal: the state could not come back as it is, and the message says why.
 template <class State>
-Status SaveState(const State& state, std::uint32_t level, const FrozenState::Sink& sink) {
-  if (Status s = WriteRecord(sink, Encode(StateWriter{.level = level})); !s.ok()) return s;
+Status SaveState(const State& state, std::uint32_t level, const StateOutput::Terms& terms,
+                 const FrozenState::Sink& sink) {
+  const StateForm form = terms.purpose.AllowsExactForms() ? StateForm::kExact : StateForm::kFirst;
+  const StateWriter writer{.format = FormatOf(form), .level = level};
+  if (Status s = WriteRecord(sink, Encode(writer)); !s.ok()) return s;
+  const auto refusal = [](const std::string& why) {
+    return Status(ErrorCode::kInternal, why).Annotate(NameOfType(typeid(State)));
+  };
   SinkBuffer buffer(sink);
+  StateOutput archive(buffer, terms);
   try {
-    boost::archive::binary_oarchive archive(buffer, boost::archive::no_codecvt);
     archive << state;
+  } catch (const StateRefused& refused) {
+    return refusal(refused.what()).WithReason(refused.reason);
+  } catch (const StateTooDeep& deep) {
+    const std::type_info* const link = archive.last_pointee();
+    return refusal(deep.what() +
+                   (link == nullptr ? "" : ", after a pointer to " + NameOfType(*link)) +
+                   ". Keep long chains in a container");
   } catch (const boost::archive::archive_exception& error) {
-    if (buffer.Flush().ok()) return {ErrorCode::kInternal, error.what()};
+    if (buffer.Flush().ok()) return refusal(WhyBoostRefuses(error, archive));
   }
   return buffer.Flush();
 }
 
+// Throws StateTooDeep, and then leaves `snapshot` as it was.
 template <class State>
-Status LoadState(State& state, std::uint32_t level, StateSource& snapshot) {
-  if (Status s = CheckWriter(snapshot, {.level = level}); !s.ok()) return s;
+Status LoadOnThisStack(State& state, StateForm form, StateSource& snapshot) {
   constexpr const char* kAdvice =
       ". If you have changed a class of the state, raise its BOOST_CLASS_VERSION, and let its "
       "serialize read the older versions too";
-  SourceBuffer buffer(snapshot);
+  StateSource rest = snapshot;
+  SourceBuffer buffer(rest);
   try {
-    boost::archive::binary_iarchive archive(buffer, boost::archive::no_codecvt);
+    StateInput archive(buffer, form);
     archive >> state;
+  } catch (const StateTooDeep&) {
+    throw;
   } catch (const std::exception& error) {
     return {ErrorCode::kForeign,
             std::string("serialize cannot read it: ") + error.what() + kAdvice};
   }
-  if (buffer.sgetc() == std::streambuf::traits_type::eof()) return Status::Ok();
-  return {ErrorCode::kForeign, std::string("serialize reads only a part of it") + kAdvice};
+  if (buffer.sgetc() != std::streambuf::traits_type::eof())
+    return {ErrorCode::kForeign, std::string("serialize reads only a part of it") + kAdvice};
+  snapshot = std::move(rest);
+  return Status::Ok();
+}
+
+// Loading takes more stack than saving, and more again in another build. So a state that does not
+// fit is loaded anew on a large stack. Boost leaks the objects that it was in the middle of, which
+// is why a process tries the small stack in vain only once.
+template <class State>
+Result<std::unique_ptr<State>> LoadState(std::uint32_t level, StateSource& snapshot) {
+  const Result<StateForm> form = CheckWriter(snapshot, {.level = level});
+  if (!form) return form.error();
+  static std::atomic<bool> needs_large_stack = false;
+  std::unique_ptr<State> state;
+  const auto load = [&]() -> Status {
+    try {
+      state = std::make_unique<State>();
+      return LoadOnThisStack(*state, *form, snapshot);
+    } catch (const StateTooDeep& deep) {
+      needs_large_stack = true;
+      return {ErrorCode::kOverloaded, deep.what()};
+    }
+  };
+  Status loaded(ErrorCode::kOverloaded, "");
+  if (!needs_large_stack) loaded = load();
+  if (loaded.code() == ErrorCode::kOverloaded) loaded = RunOnLargeStack(load);
+  if (!loaded.ok()) return loaded;
+  return state;
 }
 
 }  // namespace paxos::detail

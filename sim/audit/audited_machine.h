@@ -38,6 +38,10 @@ struct AuditedMachine {
 
   // False: equal states may have different snapshots, so only what copies do is compared.
   bool compares_snapshots = true;
+  // Compares two machines themselves, and not their snapshots.
+  std::function<bool(const StateMachine&, const StateMachine&)> same_state{};
+  // One more copy is run, which is never saved.
+  bool doubts_saving = false;
 };
 
 }  // namespace paxos::sim

@@ -18,7 +18,7 @@ struct Wording {
 };
 
 // In the order of Mistake.
-constexpr std::array<Wording, 15> kWordings = {{
+constexpr std::array<Wording, 18> kWordings = {{
     {"NOT-DETERMINISTIC",
      "the state machine is not deterministic: two copies got the same calls, and differ.",
      "Apply, Answer and Snapshot may depend only on the state and on their arguments. Look for\n"
@@ -70,8 +70,16 @@ constexpr std::array<Wording, 15> kWordings = {{
     {"DATABASE", "the machine's database reports an error, although its disk works.",
      "Every node would meet it at the same call. Mend the statement or function that is named."},
     {"MISTAKE", "the state machine points out a mistake.", "A server would only log it."},
+    {"SNAPSHOT", "saving changes the state: a copy that was never saved behaves differently.",
+     "Servers save at different times, so serialize and Snapshot may only read when they save.\n"
+     "Put what rebuilds or resets a field under `if constexpr (Archive::is_loading::value)`."},
+    {"SNAPSHOT", "the state cannot be saved.",
+     "A server would go on, but never cut its log. Mend what the message names."},
+    {"SNAPSHOT", "a machine that was restored from a snapshot is not equal to the original.",
+     "Its operator==, or same_state, sees a difference. Let serialize name every field, in its\n"
+     "own type. If a field may differ, as a cache may, set same_state to compare the rest."},
 }};
-static_assert(kWordings.size() == static_cast<std::size_t>(Mistake::kToldByMachine) + 1);
+static_assert(kWordings.size() == static_cast<std::size_t>(Mistake::kRestoredIsUnequal) + 1);
 
 }  // namespace
 

@@ -28,6 +28,10 @@ enum class Mistake : std::uint8_t {
   kNotAtCheckpoint,
   kDatabaseFails,
   kToldByMachine,
+  // Of saving.
+  kSavingChanges,
+  kSavingFails,
+  kRestoredIsUnequal,
 };
 
 struct Flaw {

@@ -17,6 +17,7 @@ MachineTrial::MachineTrial(const AuditedMachine& machine, Restores restores, std
     : machine_(machine), restores_(restores), seed_(seed), plain_(machine.make()) {
   twin_.machine = machine.make();
   reused_.machine = machine.make();
+  if (machine.doubts_saving) unsaved_.machine = machine.make();
 }
 
 // The steps below throw the flaw that they find. A failed check within the machine goes on.
@@ -38,6 +39,7 @@ std::optional<Flaw> MachineTrial::Guarded(Act act) {
 std::optional<Flaw> MachineTrial::Take(const ApplyContext& context, std::string_view command,
                                        std::string_view question) {
   std::vector<Copy*> copies{&twin_};
+  if (unsaved_.machine) copies.push_back(&unsaved_);
   if (restored_.machine) copies.push_back(&restored_);
   if (!is_reused_resting_) copies.push_back(&reused_);
   return Guarded([&] {
@@ -88,6 +90,7 @@ void MachineTrial::EndRound() {
   function_ = "Snapshot";
   const std::string snapshot = plain_->Snapshot();
   CompareStates(twin_, *plain_, snapshot);
+  if (unsaved_.machine) CompareWithoutSnapshots(unsaved_, Mistake::kSavingChanges);
   if (restores_ == Restores::kNever) return;
   if (restored_.machine) CompareStates(restored_, *plain_, snapshot);
   if (!is_reused_resting_) CompareStates(reused_, *plain_, snapshot);
@@ -95,6 +98,7 @@ void MachineTrial::EndRound() {
   Copy fresh{Mistake::kSnapshotChanges, restored_.name, machine_.make()};
   Restore(*fresh.machine, snapshot);
   CompareStates(fresh, *plain_, snapshot);
+  CompareWithoutSnapshots(fresh, Mistake::kRestoredIsUnequal);
   restored_.machine = std::move(fresh.machine);
   CompareTicks(restored_);
   is_reused_resting_ = !is_reused_resting_;
@@ -136,6 +140,14 @@ void MachineTrial::CompareStates(const Copy& copy, const StateMachine& right,
   throw Flaw{copy.mistake,
              EvidenceLine(kPlainCopy, "has the snapshot " + WhereItDiffers(wanted, found)) +
                  EvidenceLine(copy.name, "has the snapshot " + WhereItDiffers(found, wanted))};
+}
+
+// An operator== that compares addresses finds even the twin unequal, and so tells nothing.
+void MachineTrial::CompareWithoutSnapshots(const Copy& copy, Mistake mistake) {
+  function_ = "same_state";
+  if (!machine_.same_state || !machine_.same_state(*plain_, *twin_.machine)) return;
+  if (machine_.same_state(*plain_, *copy.machine)) return;
+  throw Flaw{mistake, EvidenceLine(copy.name, "is not equal to " + std::string(kPlainCopy))};
 }
 
 std::string MachineTrial::ShownState(const StateMachine& machine) const {

@@ -1,10 +1,11 @@
-// Gives the same commands to four copies of a state machine, and compares what they do:
+// Gives the same commands to several copies of a state machine, and compares what they do:
 //
 //   plain      is never restored, and says what is right
 //   twin       the same: it differs if the machine is not deterministic
 //   restored   is new in each round, from plain's snapshot: it differs if that leaves something out
 //   reused     rests for a round, and then restores an empty machine's snapshot and plain's: it
 //              differs if Restore leaves something of the state before
+//   unsaved    takes no snapshot: it differs if taking one changes the state
 //
 // Replies, answers and the time of the next tick are compared after each command, and snapshots at
 // the end of each round.
@@ -54,6 +55,7 @@ class MachineTrial {
   void RestoreReused(const std::string& snapshot);
   void Restore(StateMachine& machine, const std::string& snapshot);
   void CompareStates(const Copy& copy, const StateMachine& right, const std::string& snapshot);
+  void CompareWithoutSnapshots(const Copy& copy, Mistake mistake);
   [[nodiscard]] std::string ShownState(const StateMachine& machine) const;
 
   const AuditedMachine& machine_;
@@ -63,6 +65,7 @@ class MachineTrial {
   Copy twin_{Mistake::kNotDeterministic, "another copy"};
   Copy restored_{Mistake::kSnapshotLeavesOut, "a restored copy"};
   Copy reused_{Mistake::kRestoreKeeps, "a used, restored copy"};
+  Copy unsaved_{Mistake::kSavingChanges, "a copy never saved"};
   bool is_reused_resting_ = true;
   CommandIndex round_end_{1};
   Applied replies_;

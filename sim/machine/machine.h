@@ -67,6 +67,10 @@ struct MachineTest {
   // Turn it off if equal states may give different snapshots, as with unordered containers or a
   // copy of a database's pages. The machine is then judged by its replies and answers.
   bool compares_snapshots = true;
+  // Whether two machines in memory have the same state. A machine that was restored from a snapshot
+  // is compared with the original in this way, which shows a forgotten field even if no reply does.
+  // Unset: a typed machine's operator==, if it has one.
+  std::function<bool(const Machine&, const Machine&)> same_state{};
 };
 
 // The same test for callers that do not know the class.
@@ -83,6 +87,18 @@ MachineTest<> WithoutClass(MachineTest<Machine> test) {
       check({made.context, made.call, made.reply, made.outcome,
              static_cast<const Machine&>(made.before), static_cast<const Machine&>(made.after),
              made.broken_rule});
+    };
+  }
+  if constexpr (requires(const Machine& each) { each.logic() == each.logic(); }) {
+    if (!test.same_state)
+      test.same_state = [](const Machine& one, const Machine& other) {
+        return one.logic() == other.logic();
+      };
+  }
+  if (test.same_state) {
+    plain.same_state = [same = std::move(test.same_state)](const ServiceMachine& one,
+                                                           const ServiceMachine& other) {
+      return same(static_cast<const Machine&>(one), static_cast<const Machine&>(other));
     };
   }
   return plain;

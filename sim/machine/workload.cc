@@ -42,7 +42,9 @@ class MachineInSessions final : public StateMachine {
   }
   [[nodiscard]] std::string Snapshot() const override {
     CheckDatabase();
-    return table_.Snapshot();
+    Result<std::string> saved = ReadAll([this](const auto& sink) { return table_.SaveTo(sink); });
+    if (saved) return *std::move(saved);
+    throw ViolationOf({Mistake::kSavingFails, EvidenceLine("it says", saved.error().message())});
   }
   Status Restore(std::string_view snapshot) override { return table_.Restore(snapshot); }
   [[nodiscard]] std::unique_ptr<StateMachine> MakeEmpty() const override {
@@ -105,7 +107,7 @@ MachineLoad DrawMachineLoad(const Swarm& swarm, std::size_t clients) {
 }
 
 SessionServerOptions MachineServerOptions(const Swarm& swarm) {
-  SessionServerOptions options;
+  SessionServerOptions options{.age_check_interval = std::nullopt};  // no client reads locally
   for (std::uint64_t i = 1; i <= swarm.machines(); ++i)
     options.client_addresses[NodeId{i}] = EndpointOf(NodeId{i});
   Random random = Chance(swarm.seed).Of(Subject::kWorkload, 4);
@@ -173,6 +175,12 @@ AuditedMachine MachineWorkload::audited() const {
       [words](const Applied& applied) { return words.OfReplies(applied); },
       [](const StateMachine& each) { return MachineInSessions::Inside(each).Snapshot(); }};
   machine.compares_snapshots = test_.compares_snapshots;
+  machine.doubts_saving = !databases_;
+  if (test_.same_state && !databases_) {
+    machine.same_state = [this](const StateMachine& one, const StateMachine& other) {
+      return test_.same_state(MachineInSessions::Inside(one), MachineInSessions::Inside(other));
+    };
+  }
   machine.next_tick_due = [](const StateMachine& each) {
     return MachineInSessions::Inside(each).NextTickDue();
   };

@@ -221,6 +221,7 @@ Status MachineDeployment::VerifyGroup(std::size_t group) const {
   if (!test_.compares_snapshots || !test_.make()->HasEqualSnapshots()) return Status::Ok();
   return AsAdminIn(group, [&](const service::ClientOptions& options) {
     const Result<StateComparison> compared = service::Verify(options);
+    if (!compared && compared.error().reason() == ErrorReason::kNotComparable) return Status::Ok();
     if (!compared || compared->AreAllSame()) return StatusOf(compared);
     if (!compared->Complaint().empty())
       world_.Fail("DIFFERS", "in " + NameOf(group) + ", " + compared->Complaint());
@@ -231,7 +232,8 @@ Status MachineDeployment::VerifyGroup(std::size_t group) const {
 Status MachineDeployment::BackUp(std::size_t group) const {
   return AsAdminIn(group, [this](const service::ClientOptions& options) {
     if (const auto saved = service::Backup(options, "backup"); !saved) return saved.error();
-    const Status checked = StatusOf(service::CheckBackup("backup"));
+    const Status checked =
+        StatusOf(service::CheckBackup("backup", test_.make(), {.machine_level = test_.level}));
     if (!checked.ok()) world_.Fail("BACKUP", "a new backup is not whole: " + checked.message());
     return checked;
   });

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "paxos/snapshots/save_purpose.h"
 #include "sim/faults/partitions.h"
 #include "sim/judges/bounds.h"
 #include "sim/judges/compaction.h"
@@ -205,6 +206,8 @@ class Cluster final : private NetworkEvents,
   std::unique_ptr<detail::Healing> healing_;
   std::unique_ptr<detail::Aim> aim_;
   std::unique_ptr<detail::Pinger> pinger_;  // null in a run without pings
+  // Judges compare the nodes' snapshots with their own, whatever level the log has.
+  paxos::detail::SavingFor saves_newest_forms_{paxos::detail::SavePurpose{}};
 };
 
 }  // namespace paxos::sim

@@ -204,6 +204,16 @@ class SqliteConnection : private SqliteValues {
     return rows;
   }
 
+  // The table sqlite_sequence, which only AUTOINCREMENT makes.
+  bool HasCounterTable() {
+    return !Select<int>("SELECT 1 FROM sqlite_schema WHERE name = 'sqlite_sequence'").empty();
+  }
+  void MakeCounterTable() {
+    RunUnguarded(
+        "CREATE TABLE quorate_note_counter(id INTEGER PRIMARY KEY AUTOINCREMENT);"
+        "DROP TABLE quorate_note_counter");
+  }
+
   // Foreign keys rest while `change` runs, so that dropping a table deletes no rows of another, and
   // are checked afterwards. A refusal is a failure, or a table could be dropped without its copy.
   void Migrate(const std::function<void()>& change) {
@@ -366,8 +376,16 @@ class SqliteConnection : private SqliteValues {
     if (statements_.size() == kStatementsMax) ForgetStatements();
     sqlite3_stmt* statement = nullptr;
     const char* rest = nullptr;
-    const int code =
-        sqlite3_prepare_v2(handle_, sql.data(), static_cast<int>(sql.size()), &statement, &rest);
+    const auto compile = [&] {
+      return sqlite3_prepare_v2(handle_, sql.data(), static_cast<int>(sql.size()), &statement,
+                                &rest);
+    };
+    int code = compile();
+    // A dump leaves that table out if it is empty and unused, so only some servers have it.
+    if (code == SQLITE_ERROR && is_guarded_ && MissesCounterTable(sqlite3_errmsg(handle_))) {
+      MakeCounterTable();
+      code = compile();
+    }
     // Whether a change fits the tables depends on the calls before it, as a constraint does.
     const bool is_refused = code == SQLITE_ERROR && is_guarded_ && work_ == Work::kCalls &&
                             ChangesTables(sql) && BlamesTheTables(sqlite3_errmsg(handle_));

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "paxos/codec/archive.h"
+#include "paxos/snapshots/save_purpose.h"
 #include "paxos/state_source.h"
 #include "storage/sqlite/own_rows.h"
 
@@ -53,7 +54,7 @@ class SqliteDump final : public FrozenState {
       if (id != 0) Write({"PRAGMA application_id = " + std::to_string(id)});
     if (const auto level = ReadOwnRow<std::string>(database_, OwnRow::kLevel))
       Write({std::string(kDumpedLevel) + *level});
-    // A virtual table makes its own shadow tables, which hold its rows.
+    // Shadow tables hold the rows of a virtual table. In release 0.5, loading that makes them.
     for (const std::string& sql : Schema("list.type IN ('table', 'virtual')", "sql")) Write({sql});
     // SQLite also takes a table for a shadow that only has the name of one.
     for (const std::string& rest : Schema("list.type = 'shadow'", "substr(sql, 14)"))
@@ -82,15 +83,24 @@ class SqliteDump final : public FrozenState {
         "SELECT " + column +
         " FROM sqlite_schema AS own LEFT JOIN pragma_table_list AS list ON list.schema = 'main' "
         "AND list.name = own.name AND own.type = 'table' WHERE own.name NOT GLOB 'sqlite_*' AND "
-        "own.name != 'quorate_note' AND " +
+        "(own.name != 'quorate_note' OR own.type != 'table') AND " +
         condition + " ORDER BY iif(list.type = 'shadow', own.name, ''), own.rowid");
   }
 
-  // Those of AUTOINCREMENT. Their table is there in a loaded database only if a table needs it.
+  // Those of AUTOINCREMENT. Their table outlives the tables that need it, but release 0.5 can load
+  // it only with one of them [U1]. Unused it is left out, since servers that have loaded
+  // such a dump lack it, and must not differ for that [C4]. SqliteConnection makes it when needed.
   bool HasCounters() {
-    return std::ranges::any_of(
-        Schema("list.type IN ('table', 'shadow')", "sql"),
-        [](const std::string& sql) { return HasAnyOf(WordsOfSql(sql), {" autoincrement "}); });
+    if (!database_.HasCounterTable()) return false;
+    const auto counts = [](const std::string& sql) {
+      return HasAnyOf(WordsOfSql(sql), {" autoincrement "});
+    };
+    if (std::ranges::any_of(Schema("list.type IN ('table', 'shadow')", "sql"), counts)) return true;
+    constexpr const char* kIsInUse =
+        "SELECT 1 FROM sqlite_sequence UNION ALL SELECT 1 FROM sqlite_schema WHERE type IN "
+        "('view', "
+        "'trigger') AND instr(lower(sql), 'sqlite_sequence') LIMIT 1";
+    return purpose_.AllowsExactForms() && !database_.Select<int>(kIsInUse).empty();
   }
 
   // Those of ANALYZE choose a statement's plan, and so the order in which it changes rows. Each
@@ -175,93 +185,10 @@ class SqliteDump final : public FrozenState {
     }
   }
 
+  const paxos::detail::SavePurpose purpose_ = paxos::detail::CurrentSavePurpose();
   SqliteConnection database_;
   Take take_;
   Status written_;
-};
-
-// Takes the first row off `rows`.
-inline int BindDumpedRow(sqlite3_stmt* statement, std::string_view& rows) {
-  // A row without values would take nothing off, and the load would never end.
-  int code = sqlite3_bind_parameter_count(statement) > 0 ? SQLITE_OK : SQLITE_CORRUPT;
-  for (int place = 1; place <= sqlite3_bind_parameter_count(statement) && code == SQLITE_OK;
-       ++place) {
-    BinaryReader reader(rows);
-    std::uint8_t type = 0;
-    std::int64_t integer = 0;
-    std::uint64_t number = 0;  // the bits of a float, or a length
-    reader.Read(type);
-    if (type == SQLITE_INTEGER) reader.Read(integer);
-    if (type == SQLITE_FLOAT || type == SQLITE_TEXT || type == SQLITE_BLOB) reader.Read(number);
-    const std::size_t size = type == SQLITE_TEXT || type == SQLITE_BLOB ? number : 0;
-    if (!reader.ok() || size > reader.remaining()) return SQLITE_CORRUPT;
-    const std::string_view bytes = rows.substr(rows.size() - reader.remaining(), size);
-    rows = rows.substr(rows.size() - reader.remaining() + size);
-    if (type == SQLITE_INTEGER) {
-      code = sqlite3_bind_int64(statement, place, integer);
-    } else if (type == SQLITE_FLOAT) {
-      code = sqlite3_bind_double(statement, place, std::bit_cast<double>(number));
-    } else if (type == SQLITE_TEXT) {
-      code = SqliteValues::BindText(statement, place, bytes);
-    } else if (type == SQLITE_BLOB) {
-      code = sqlite3_bind_blob64(statement, place, bytes.data(), size, SQLITE_STATIC);
-    } else {
-      code = type == SQLITE_NULL ? sqlite3_bind_null(statement, place) : SQLITE_CORRUPT;
-    }
-  }
-  return code;
-}
-
-// Into a database with only the library's table. Its transaction is open, also afterwards.
-class DumpLoader {
- public:
-  explicit DumpLoader(SqliteConnection& database) : database_(database) {}
-
-  Status Load(StateSource& dump) {
-    const Result<std::string> first = dump.ReadRecord();
-    if (!first || *first != Encode(DumpPart{kDumpBegins}))
-      return {ErrorCode::kForeign, "it was not written by a machine on SQLite"};
-    Status status = database_.failure();
-    while (dump.remaining() > 0 && status.ok()) {
-      const Result<std::string> record = dump.ReadRecord();
-      const Result<DumpPart> part = record ? Decode<DumpPart>(*record) : record.error();
-      status = part ? Take(*part) : part.error();
-    }
-    return status;
-  }
-
-  Status Take(const DumpPart& part) {
-    // One sync at the end would keep the disk busy for long, and the log waiting.
-    constexpr std::size_t kBytesPerSync = 8 * 1024 * 1024;
-    if (part.sql.starts_with(kDumpedLevel))
-      WriteOwnRow(database_, OwnRow::kLevel, part.sql.substr(kDumpedLevel.size()));
-    if (part.rows.empty() && TokensOfSql(part.sql).empty()) return database_.failure();
-    if (!IsOfADump(part.sql))
-      return {ErrorCode::kDamaged, "it has a statement that no snapshot of SQLite contains"};
-    if (part.rows.empty()) database_.Run(part.sql);
-    for (std::string_view rows = part.rows; !rows.empty() && database_.ok();) {
-      database_.Step(
-          part.sql, [&](sqlite3_stmt* statement) { return BindDumpedRow(statement, rows); },
-          [](sqlite3_stmt* /*row*/) { return true; });
-    }
-    unsynced_bytes_ += part.rows.size();
-    if (unsynced_bytes_ < kBytesPerSync) return database_.failure();
-    unsynced_bytes_ = 0;
-    return database_.CommitAndBegin();
-  }
-
- private:
-  // Others could reach beyond the database, as ATTACH and VACUUM INTO do.
-  static bool IsOfADump(const std::string& sql) {
-    const auto begins = {"CREATE ",  "INSERT INTO ",           "DELETE FROM ",
-                         "ANALYZE ", "PRAGMA user_version = ", "PRAGMA application_id = "};
-    return std::ranges::any_of(begins, [&](std::string_view begin) {
-      return sqlite3_strnicmp(sql.c_str(), begin.data(), static_cast<int>(begin.size())) == 0;
-    });
-  }
-
-  SqliteConnection& database_;
-  std::size_t unsynced_bytes_ = 0;
 };
 
 }  // namespace paxos::storage::detail

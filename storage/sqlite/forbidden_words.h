@@ -92,6 +92,10 @@ inline bool BlamesTheTables(std::string_view error) {
                           "no such column", "no such index", "no such view", "no such trigger"});
 }
 
+inline bool MissesCounterTable(std::string_view error) {
+  return error.starts_with("no such table: ") && WordsOfSql(error).ends_with(" sqlite_sequence ");
+}
+
 // Null if nothing is wrong with these statements.
 inline const char* WhyForbidden(std::string_view sql) {
   const std::string words = WordsOfSql(sql);

@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "storage/sqlite/dump.h"
+#include "storage/sqlite/dump_loader.h"
 #include "tests/fuzz/target.h"
 
 namespace fuzz {

@@ -7,6 +7,7 @@
 
 #include "paxos/random.h"
 #include "storage/sqlite_state.h"
+#include "tests/seeds.h"
 #include "tests/storage/temp_directory.h"
 
 namespace paxos::storage::sqlite_random_test {
@@ -168,22 +169,15 @@ class RandomRun {
   std::optional<Machine> state_;
 };
 
-std::uint64_t NumberFromEnvironment(const char* name, std::uint64_t otherwise) {
-  const char* const text = std::getenv(name);
-  return text != nullptr ? std::stoull(text) : otherwise;
-}
-
 TEST(SqliteRandomTest, K4_NoSchemaAndNoValueLooksLikeDamageOrComesBackChanged) {
   if (const char* wanted = std::getenv("QUORATE_SQLITE_VERSION")) {
     ASSERT_STREQ(sqlite3_libversion(), wanted);
   }
-  const std::uint64_t first = NumberFromEnvironment("QUORATE_FIRST_SEED", 1);
-  const std::uint64_t end = first + NumberFromEnvironment("QUORATE_SEEDS", 12);
-  for (std::uint64_t seed = first; seed < end && !HasFailure(); ++seed) {
-    SCOPED_TRACE("seed " + to_string(seed) + " with SQLite " + sqlite3_libversion());
+  SCOPED_TRACE(std::string("SQLite ") + sqlite3_libversion());
+  ForEachSeed(12, [](std::uint64_t seed) {
     RandomRun run(seed);
     for (int step = 0; step < 60 && !HasFailure(); ++step) run.Step();
-  }
+  });
 }
 
 }  // namespace paxos::storage::sqlite_random_test

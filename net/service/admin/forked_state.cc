@@ -69,12 +69,23 @@ void CloseAllBut(int kept) {
     if (fd != kept) close(fd);
 }
 
-// Each piece follows its size, and one without bytes ends the state.
-bool WritePiece(int pipe, std::string_view piece) {
-  const std::uint64_t size = piece.size();
+bool WriteSize(int pipe, std::uint64_t size) {
   std::array<char, sizeof(size)> header{};
   std::memcpy(header.data(), &size, sizeof(size));
-  return WriteAll(pipe, {header.data(), header.size()}) && WriteAll(pipe, piece);
+  return WriteAll(pipe, {header.data(), header.size()});
+}
+
+// Each piece follows its size, and one without bytes ends the state.
+bool WritePiece(int pipe, std::string_view piece) {
+  return WriteSize(pipe, piece.size()) && WriteAll(pipe, piece);
+}
+
+// In place of a size. A piece follows with the failure's code, its reason and its message.
+constexpr std::uint64_t kFailureFollows = UINT64_MAX;
+
+void WriteFailure(int pipe, const Status& why) {
+  const std::string head{static_cast<char>(why.code()), static_cast<char>(why.reason())};
+  if (WriteSize(pipe, kFailureFollows)) WritePiece(pipe, head + why.message());
 }
 
 // An abort would run the program's handlers for a crash.
@@ -101,7 +112,7 @@ Status WritePieces(const StateMachine& machine, int pipe) {
   static_cast<void>(nice(kNiceness));
   if (options.is_first_to_go) BeFirstToGo();
   const Status written = WritePieces(machine, pipe);
-  if (!written.message().empty()) WriteAll(STDERR_FILENO, written.message() + "\n");
+  if (!written.ok()) WriteFailure(pipe, written);
   _exit(written.ok() && WritePiece(pipe, {}) ? 0 : 1);
 }
 
@@ -123,16 +134,32 @@ class ForkedState final : public FrozenState {
 
   Status WriteTo(const Sink& sink) override {
     for (;;) {
-      std::uint64_t size = 0;
-      std::array<char, sizeof(size)> header{};
-      if (Status got = Read(header.data(), header.size(), sink); !got.ok()) return got;
-      std::memcpy(&size, header.data(), sizeof(size));
-      if (size == 0) return Status::Ok();
-      if (Status passed = PassOn(size, sink); !passed.ok()) return passed;
+      const Result<std::uint64_t> size = ReadSize(sink);
+      if (!size) return size.error();
+      if (*size == 0) return Status::Ok();
+      if (*size == kFailureFollows) return ReadFailure(sink);
+      if (Status passed = PassOn(*size, sink); !passed.ok()) return passed;
     }
   }
 
  private:
+  Result<std::uint64_t> ReadSize(const Sink& sink) const {
+    std::uint64_t size = 0;
+    std::array<char, sizeof(size)> header{};
+    if (Status got = Read(header.data(), header.size(), sink); !got.ok()) return got;
+    std::memcpy(&size, header.data(), sizeof(size));
+    return size;
+  }
+
+  Status ReadFailure(const Sink& sink) const {
+    const Result<std::uint64_t> size = ReadSize(sink);
+    if (!size) return size.error();
+    std::string why(*size, '\0');
+    if (Status got = Read(why.data(), why.size(), sink); !got.ok()) return got;
+    return Status(static_cast<ErrorCode>(why[0]), why.substr(2))
+        .WithReason(static_cast<ErrorReason>(why[1]));
+  }
+
   Status PassOn(std::uint64_t left, const Sink& sink) const {
     std::string piece;
     while (left > 0) {

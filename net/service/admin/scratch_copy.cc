@@ -46,14 +46,19 @@ ScratchCopy::~ScratchCopy() {
   if (!path_.empty()) std::filesystem::remove_all(path_, ignored);  // it follows no link
 }
 
-Status ScratchCopy::Make(const std::string& directory) {
-  original_ = directory;
+Status ScratchCopy::MakeEmpty() {
   const char* const variable = std::getenv("TMPDIR");
   const std::string parent = variable != nullptr && *variable != '\0' ? variable : "/tmp";
   std::string path = parent + "/quorate-XXXXXX";
   if (mkdtemp(path.data()) == nullptr)
     return AsOwnFailure(SystemFailure("make a folder in", parent, errno));
   path_ = path;
+  return Status::Ok();
+}
+
+Status ScratchCopy::Make(const std::string& directory) {
+  original_ = directory;
+  if (Status made = MakeEmpty(); !made.ok()) return made;
   for (const char* name : {"identity", "members", "anchor", "condemned", "doubt", "differs"}) {
     if (Status copied = Copy(name); !copied.ok()) return copied;
   }

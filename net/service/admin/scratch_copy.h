@@ -26,6 +26,8 @@ class ScratchCopy final : public storage::FileSystem {
 
   // Once. No process may write to `directory` while the copy is in use.
   Status Make(const std::string& directory);
+  // In place of Make, for a folder with nothing in it.
+  Status MakeEmpty();
   // In place of Make, for a log that is to be read whatever its small files are like. The copy has
   // this identity and anchor, no verdict, and no file with an unreadable sector.
   Status MakeOpenable(const std::string& directory, const storage::Identity& identity,

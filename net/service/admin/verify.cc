@@ -50,7 +50,10 @@ Result<StateComparison> CompareAtAny(const BackupSource& source, StateComparison
   while (const std::optional<std::string> endpoint = walk.Next()) {
     const Result<ComparisonAnswer> answer = AwaitComparison(*endpoint, source);
     if (!answer && answer.error().code() == ErrorCode::kNotPermitted) return answer.error();
-    if (answer && answer->is_final) return Status(ErrorCode::kInvalidArgument, answer->obstacle);
+    if (answer && answer->is_final) {
+      return Status(ErrorCode::kInvalidArgument, "cannot compare the states: " + answer->obstacle)
+          .WithReason(ErrorReason::kNotComparable);
+    }
     if (answer && answer->since != Slot{}) return answer->comparison;
     if (answer && answer->comparison.Has(Likeness::kForked)) fork = answer->comparison;
     if (answer && net::ParseAddress(answer->leader)) walk.Learn(answer->leader);

@@ -78,6 +78,29 @@ TEST_F(ServiceFixturesTest, ADirectoryOfFormat6Opens) {
   EXPECT_EQ(*store.Ask("colour").get() + " " + *store.Ask("shape").get(), "red round");
 }
 
+// The typed machine of tests/embed/upgraded.cc.
+struct Ids {
+  enum class Id : std::uint64_t {};
+  using Call = Id;
+  using Question = int;
+  void Apply(Id id) { ids.insert(id); }
+  [[nodiscard]] std::vector<Id> Answer(int /*question*/) const { return {ids.begin(), ids.end()}; }
+  void serialize(auto& archive, unsigned /*version*/) { archive& ids; }
+  std::multiset<Id> ids;
+};
+
+// The snapshot has 7 and 5,000,000,000, and the log after it 8.
+TEST_F(ServiceFixturesTest, ADirectoryOfCoreLevel9OpensWithItsWideEnum) {
+  EXPECT_EQ(*Started<Ids>(CopyOf("level9")).Ask(0).get(),
+            (std::vector{Ids::Id{7}, Ids::Id{8}, Ids::Id{5'000'000'000}}));
+  EXPECT_TRUE(lines_.Await("went on with the snapshot"));
+}
+
+TEST_F(ServiceFixturesTest, SoDoesItsBackup) {
+  EXPECT_EQ(*Restored<Ids>("level9.backup").Ask(0).get(),
+            (std::vector{Ids::Id{7}, Ids::Id{5'000'000'000}}));
+}
+
 class ReleaseTest : public ServiceFixturesTest, public testing::WithParamInterface<std::string> {
  protected:
   using Texts = std::vector<std::string>;
@@ -135,7 +158,7 @@ TEST_P(ReleaseTest, TheBackupOfItsMachineOnSqliteOpensWhole) {
             (Texts{"mail 1 one", "mail 2 two"}));
 }
 
-INSTANTIATE_TEST_SUITE_P(Releases, ReleaseTest, testing::Values("0.3", "0.4"));
+INSTANTIATE_TEST_SUITE_P(Releases, ReleaseTest, testing::Values("0.3", "0.4", "0.5"));
 
 // The machine of the example shards.
 struct Counters {
@@ -147,9 +170,11 @@ struct Counters {
   void serialize(auto& archive, unsigned /*version*/) { archive& values; }
 };
 
+using HostOfReleaseTest = ReleaseTest;
+
 // In shard-0 x is 3, and in shard-1 y is 5. The host has deleted shard-2.
-TEST_F(ServiceFixturesTest, TheDirectoryOfAHostOpensWholeAndGoesOn) {
-  const HostOptions options{.directory = CopyOf("0.4/host").directory,
+TEST_P(HostOfReleaseTest, ItsDirectoryOpensWholeAndGoesOn) {
+  const HostOptions options{.directory = CopyOf(GetParam() + "/host").directory,
                             .self = Server('a'),
                             .log = lines_.log(),
                             .free_bytes_min = 0};
@@ -165,6 +190,8 @@ TEST_F(ServiceFixturesTest, TheDirectoryOfAHostOpensWholeAndGoesOn) {
     EXPECT_EQ(*TypedClient<Counters>(*second).Ask("x").get(), 0);
   }
 }
+
+INSTANTIATE_TEST_SUITE_P(Releases, HostOfReleaseTest, testing::Values("0.4", "0.5"));
 
 // The same counters, of a host that was killed. All calls are in its journal.
 TEST_F(ServiceFixturesTest, TheJournalOfAHostIsReplayed) {

@@ -288,7 +288,7 @@ TEST(ComparingLevelTest, U1_ALevelThatOnlyAnnouncesReadLeasesIsNeverReached) {
     EXPECT_EQ(upgrade.TakesReadLeases(kOther), told % 2 == 0);
   }
   options.read_lease = 200ms;
-  EXPECT_EQ(options.announced_levels().core, 8U);
+  EXPECT_EQ(options.announced_levels().core, 10U);
 }
 
 }  // namespace paxos::values::log_checks_test

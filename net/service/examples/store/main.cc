@@ -24,6 +24,7 @@ constexpr const char* kUsage = R"(usage: store COMMAND ...
   status TO
   verify TO                      compares the states of all servers
   backup TO FILE
+  check FILE                     proves a backup, by loading it
   restore DIR FILE NAME SERVER...  as init, for a new cluster that begins with the backup
   doctor DIR                     checks the directory of a stopped server
   salvage DIR FILE               makes a backup of that directory, if a majority is lost
@@ -57,6 +58,11 @@ int Backup(const Words& w) {
   const auto backup = paxos::service::Backup({.servers = w[0]}, w[1]);
   if (!backup) return Report(backup.error());
   return Print("saved a state of " + std::to_string(backup->bytes) + " bytes");
+}
+
+int Check(const Words& w) {
+  const auto backup = paxos::service::CheckBackup(w[0], std::make_unique<Typed<Store>>());
+  return backup ? Print("this program can restore it") : Report(backup.error());
 }
 
 int Verify(const Words& w) {
@@ -115,6 +121,7 @@ int main(int argc, char** argv) {
     return RunClient(command, words);
   if (is("verify", 1, 1)) return Verify(words);
   if (is("backup", 2, 2)) return Backup(words);
+  if (is("check", 1, 1)) return Check(words);
   if (is("restore", 4, 66)) return Restore(words);
   if (is("doctor", 1, 1)) return Doctor(words);
   if (is("salvage", 2, 2)) return Salvage(words);
