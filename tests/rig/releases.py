@@ -30,9 +30,10 @@ def unpack(commit: str, scratch: str) -> str:
 def build_against(commit: str, program: str, scratch: str, optimization: str) -> str:
     """Compiles one source file with the library of a release from 0.5 on, and returns the program."""
     source, build = unpack(commit, scratch), os.path.join(scratch, f"library-{commit[:7]}{optimization}")
-    run(["cmake", "-S", source, "-B", build, "-G", "Ninja", "-DQUORATE_COMPONENTS=service", "-DQUORATE_UNITY=ON",
-         "-DQUORATE_TESTS=OFF", "-DCMAKE_BUILD_TYPE=None", f"-DCMAKE_CXX_FLAGS={optimization}",
-         f"-DCMAKE_INSTALL_PREFIX={build}/prefix", "-DCMAKE_INSTALL_LIBDIR=lib"])
+    run(["cmake", "-S", source, "-B", build, "-G", "Ninja", "-DQUORATE_COMPONENTS=service",
+         "-DQUORATE_UNITY=ON", "-DQUORATE_TESTS=OFF", "-DCMAKE_BUILD_TYPE=None",
+         f"-DCMAKE_CXX_FLAGS={optimization}", f"-DCMAKE_INSTALL_PREFIX={build}/prefix",
+         "-DCMAKE_INSTALL_LIBDIR=lib"])
     run(["cmake", "--build", build, "-j", str(os.cpu_count() or 2), "--target", "install"])
     flags = run(["pkg-config", f"--with-path={build}/prefix/lib/pkgconfig", "--cflags", "--libs",
                  "quorate-service", "sqlite3"])
