@@ -39,6 +39,10 @@ void HttpConnection::SendAway() {
   if (grpc_) return grpc_->SendAway();
   is_sent_away_ = true;
   if (exchange_) return exchange_->MakeLast();
+  // HTTP clients repeat an unanswered request only on a connection that they have used before. So
+  // a new one is treated like those that come a moment later.
+  const bool is_new = may_be_grpc_;
+  if (is_new && server_.context().gateway.is_cut_off()) return;
   if (!reader_ && !is_closing_) Close();
 }
 

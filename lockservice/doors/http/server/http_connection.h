@@ -24,7 +24,8 @@ class HttpConnection final : public paxos::net::StreamHandler, public OpenExchan
   void OnDrained() override { grpc_ ? grpc_->OnDrained() : Proceed(); }
   void OnClosed(const paxos::Status& why) override;
 
-  // Closes it, after the response to a request that has begun.
+  // Closes it, after the response to a request that has begun. At a server that is cut off, that
+  // holds for a new connection's first request too.
   void SendAway();
 
   [[nodiscard]] bool HasRoomFor(std::size_t bytes) const override;

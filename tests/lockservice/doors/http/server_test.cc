@@ -210,6 +210,22 @@ TEST_F(HttpServerTest, ClosesAnIdleConnectionButNotOneThatWaits) {
   EXPECT_TRUE(waiting.wire().is_open);
 }
 
+TEST_F(HttpServerTest, AnswersTheFirstRequestOfAConnectionThatCameJustBeforeItWasCutOff) {
+  HttpRig::Client used = rig.Connect();
+  used.Send(RequestText("GET", "/echo"));
+  rig.gateway.cut_off = true;
+  rig.server.SendClientsAway();
+  EXPECT_FALSE(used.wire().is_open);
+  client.Send(RequestText("GET", "/echo"));
+  EXPECT_EQ(client.Take().value_or(Received{}).Header("connection"), "close");
+  EXPECT_FALSE(client.wire().is_open);
+}
+
+TEST_F(HttpServerTest, TakesNoFirstRequestOnceItStops) {
+  rig.server.SendClientsAway();
+  EXPECT_FALSE(client.wire().is_open);
+}
+
 TEST(HttpServerMemoryTest, ServesSmallCallsWhileLargeOnesAreRefused) {
   HttpRig rig(Options({.shared_bytes_max = 150'000}));
   HttpRig::Client hog = rig.Connect();
