@@ -240,11 +240,24 @@ TEST_F(SessionTest, ReadsAndRefusals) {
 TEST_F(SessionTest, S14_ATryEndsAlthoughNobodyAnswers) {
   const auto session = Open(Options());
   for (std::size_t i = 0; i < NodeCount(); ++i) KillNode(i);
+  // After this the client knows that its connection has ended, so the try is never sent.
+  ASSERT_FALSE(session->Read(lockservice::GetLock{"a"}).has_value());
   const auto lock = session->Acquire("a", {.timeout = milliseconds{0}});
   ASSERT_FALSE(lock.has_value());
   EXPECT_NE(lock.error().code(), ErrorCode::kConflict) << lock.error().ToString();
   EXPECT_GT(session->remaining(), paxos::Duration{0}) << "the try ends before validity does";
   for (std::size_t i = 0; i < NodeCount(); ++i) StartNode(i);  // or closing would wait too
+}
+
+// Only the log can tell whether it was granted.
+TEST_F(SessionTest, S14_ATryThatWasSentEndsWithValidityIfNobodyAnswers) {
+  const auto session = Open(Options(seconds{10}));
+  for (std::size_t i = 0; i < NodeCount(); ++i) node(i).Signal(SIGSTOP);
+  const auto lock = session->Acquire("a", {.timeout = milliseconds{0}});
+  ASSERT_FALSE(lock.has_value());
+  EXPECT_NE(lock.error().code(), ErrorCode::kConflict) << lock.error().ToString();
+  EXPECT_EQ(session->remaining(), paxos::Duration{0});
+  for (std::size_t i = 0; i < NodeCount(); ++i) node(i).Signal(SIGCONT);
 }
 
 TEST_F(SessionTest, WithoutAnAnswerOnlyAReadIsSafeToRetry) {
