@@ -11,7 +11,32 @@ Status ClientListener::Client::OnFrame(Connection& /*connection*/, const Frame& 
   if (frame.type == FrameType::kClientRequest) return OnRequest(frame);
   if (frame.type == FrameType::kBackupRequest) return OnBackup(frame.payload);
   if (frame.type == FrameType::kComparisonRequest) return OnComparison(frame.payload);
+  if (frame.type == FrameType::kLeaderNews && listener_->relays_) return OnLeaderAsked();
+  if (frame.type == FrameType::kRelay && listener_->relays_) return OnRelay(frame.payload);
   return {ErrorCode::kDamaged, "a frame that is no request"};
+}
+
+Status ClientListener::Client::OnLeaderAsked() {
+  follows_leader_ = IsAdmitted();
+  connection_->Send(
+      FrameType::kLeaderNews, 0,
+      follows_leader_ ? listener_->server_->DescribeLeader() : paxos::detail::LeaderNews{});
+  return Status::Ok();
+}
+
+Status ClientListener::Client::OnRelay(std::string_view payload) {
+  const auto request = Decode<RelayRequest>(payload);
+  if (!request) return request.error().Annotate("relay request");
+  if (relay_ != nullptr) return {ErrorCode::kDamaged, "a second relay request"};
+  // A server has no token to show, and without TLS it has no certificate either.
+  const bool is_plain_server = !request->client.empty() && !connection_->is_encrypted();
+  if (!is_plain_server && !IsAdmittedFromAfar())
+    return {ErrorCode::kNotPermitted, "it is not relayed, since the leader would not admit it"};
+  auto attempt =
+      listener_->relays_->OnRequest(*connection_, *request, listener_->server_->DescribeLeader());
+  if (!attempt) return attempt.error();
+  relay_ = *std::move(attempt);
+  return Status::Ok();
 }
 
 Status ClientListener::Client::OnBackup(std::string_view payload) {
@@ -55,13 +80,29 @@ ClientListener::ClientListener(MakeClient make_client, OnCutOff on_cut_off,
     : make_client_(std::move(make_client)), on_cut_off_(std::move(on_cut_off)), backups_(backups) {}
 
 Status ClientListener::Open(Runtime& runtime, const ListenerOptions& options, Greeting greeting) {
+  Hello ours = greeting.ours();
+  if (server_ != nullptr) {
+    ours.levels.core = kLeaderNewsLevel;
+    greeting.ours = [ours] { return ours; };
+    AllowPortFrames(greeting.limits);
+  }
   auto listener = Listener::Open(runtime, options, std::move(greeting), *this);
   if (!listener) return listener.error();
   listener_ = *std::move(listener);
+  if (server_ != nullptr) relays_.emplace(runtime, *listener_, options, ours);
   return Status::Ok();
 }
 
-void ClientListener::SendBackups(Instant now) {
+void ClientListener::TellOfNewLeader() {
+  const NodeId leader = server_->KnownLeader();
+  if (std::exchange(leader_, leader) == leader || leader == NodeId{}) return;
+  const paxos::detail::LeaderNews news = server_->DescribeLeader();
+  for (const auto& [id, client] : clients_)
+    if (client->follows_leader_) client->connection_->Send(FrameType::kLeaderNews, 0, news);
+}
+
+void ClientListener::EndTurn(Instant now) {
+  if (server_ != nullptr) TellOfNewLeader();
   if (backups_ == nullptr) return;
   for (const auto& [to, part] : backups_->TakeAnswers(now))
     if (auto* client = Find<Client>(to)) client->Send(part);

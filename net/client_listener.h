@@ -1,16 +1,20 @@
 // The port for a server's clients, whatever their protocol: it keeps their connections, serves
-// backups, and says who was cut off. A protocol derives from Client, and reads the requests.
+// backups, tells who leads, relays, and says who was cut off. A protocol derives from Client, and
+// reads the requests.
 #pragma once
 
 #include <chrono>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "net/clients/relays.h"
 #include "net/listener.h"
 #include "net/peers/news.h"
 #include "paxos/session/backups.h"
+#include "paxos/session/server.h"
 
 namespace paxos::net::detail {
 
@@ -31,6 +35,10 @@ class ClientListener final : private ListenerEvents {
     virtual Status OnRequest(const Frame& frame) = 0;
     // An error is the refusal, in the words that the client gets.
     virtual Status MayBackUp(const paxos::detail::BackupRequest& request) = 0;
+    // Whether it may hear who leads, which any request would tell it.
+    virtual bool IsAdmitted() { return false; }
+    // Whether the leader would admit it, where it does not count as coming from loopback.
+    virtual bool IsAdmittedFromAfar() { return IsAdmitted(); }
     // It is destroyed next.
     virtual void OnGone() = 0;
 
@@ -39,11 +47,15 @@ class ClientListener final : private ListenerEvents {
     Status OnBackup(std::string_view payload);
     Status OnComparison(std::string_view payload);
     void Send(const paxos::detail::BackupPart& part);
+    Status OnLeaderAsked();
+    Status OnRelay(std::string_view payload);
 
     ClientListener* listener_ = nullptr;
     ConnectionId id_{};
     std::unique_ptr<Connection> connection_;
+    Relays::Attempt relay_;
     bool makes_backup_ = false;
+    bool follows_leader_ = false;
   };
 
   using MakeClient = std::function<std::unique_ptr<Client>()>;
@@ -54,6 +66,8 @@ class ClientListener final : private ListenerEvents {
   // `backups` must outlive it; null: there are none.
   ClientListener(MakeClient make_client, OnCutOff on_cut_off, paxos::detail::Backups* backups);
 
+  // Before Open: the port tells who leads, and relays there. `server` must outlive it.
+  void LeadToLeaderOf(const SessionServer& server) { server_ = &server; }
   Status Open(Runtime& runtime, const ListenerOptions& options, Greeting greeting);
   // After Open.
   [[nodiscard]] const Address& address() const { return listener_->address(); }
@@ -70,19 +84,23 @@ class ClientListener final : private ListenerEvents {
   }
   [[nodiscard]] std::size_t size() const { return clients_.size(); }
 
-  // At the end of each turn.
-  void SendBackups(Instant now);
+  // Sends parts of backups, and news of the leader.
+  void EndTurn(Instant now);
 
  private:
   void OnConnection(std::unique_ptr<Connection> connection, const Hello& theirs) override;
   void OnGreetingFailed(const std::string& remote, const Status& why) override;
+  void TellOfNewLeader();
   void TellIfCutOff(const std::string& remote, const Status& why);
 
   const MakeClient make_client_;
   const OnCutOff on_cut_off_;
   paxos::detail::Backups* const backups_;
   News cut_off_{std::chrono::hours{1}};
+  const SessionServer* server_ = nullptr;
+  NodeId leader_{};  // that was told last
   std::unique_ptr<Listener> listener_;
+  std::optional<Relays> relays_;
   ConnectionId last_connection_{};
   std::map<ConnectionId, std::unique_ptr<Client>> clients_;
 };

@@ -35,7 +35,11 @@ class Listener::Port final : public GreeterEvents, public std::enable_shared_fro
   Port& operator=(const Port&) = delete;
 
   Status Open();
-  const ListeningSocket& socket() const { return *socket_; }
+  ListeningSocket& socket() const { return *socket_; }
+  std::shared_ptr<void> TakePlace() const {
+    return options_.shared_port != nullptr ? options_.shared_port->TakePlace()
+                                           : socket_->TakePlace();
+  }
 
   void OnGreeted(Greeter& greeter, const Hello& theirs) override;
   void OnGreetingFailed(Greeter& greeter, GreetingFailure how, const Status& why) override;
@@ -82,6 +86,7 @@ Status Listener::Port::Open() {
 void Listener::Port::Greet(AcceptedSocket accepted) {
   auto connection = std::make_unique<Connection>(runtime_, accepted.fd, options_.connection);
   connection->OnSocketClosed(std::move(accepted.on_closed));
+  if (accepted.relayed_from) connection->socket().SetRelayed(*accepted.relayed_from);
   connection->socket().OfferTls(options_.tls);
   Greeter& greeter = BeginGreeting(std::move(connection));
   const bool admits_plain = accepted.is_from_loopback ? options_.admits_plain_from_loopback
@@ -149,5 +154,10 @@ Listener::Listener(std::shared_ptr<Port> port) : port_(std::move(port)) {}
 Listener::~Listener() = default;
 const Address& Listener::address() const { return port_->socket().address(); }
 std::size_t Listener::connections() const { return port_->socket().connections(); }
+std::shared_ptr<void> Listener::TakePlace() { return port_->TakePlace(); }
+
+void Listener::GreetRelayed(AcceptedSocket socket, const Address& origin) {
+  port_->socket().HandOverRelayed(std::move(socket), origin);
+}
 
 }  // namespace paxos::net

@@ -17,6 +17,7 @@
 namespace paxos::net {
 
 class Runtime;
+struct AcceptedSocket;
 namespace detail {
 class SharedPort;
 }
@@ -72,6 +73,12 @@ class Listener {
   [[nodiscard]] const Address& address() const;
   // Open ones, handed over or greeting.
   [[nodiscard]] std::size_t connections() const;
+
+  // ---- internal, for relays
+  // Greets a socket of this port once more, for a client at `origin`.
+  void GreetRelayed(AcceptedSocket socket, const Address& origin);
+  // For a socket that the port opens itself: counts as a connection. Null: there is no room.
+  std::shared_ptr<void> TakePlace();
 
  private:
   class Port;

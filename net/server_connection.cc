@@ -1,6 +1,17 @@
 #include "net/server_connection.h"
 
+#include "net/clients/port_protocol.h"
+
 namespace paxos::net::detail {
+namespace {
+
+// No server sends these frames unasked.
+Greeting WithPortFrames(Greeting greeting) {
+  AllowPortFrames(greeting.limits);
+  return greeting;
+}
+
+}  // namespace
 
 Greeting GreetingOfClient(ClusterId cluster,
                           std::initializer_list<std::pair<FrameType, std::uint32_t>> caps) {
@@ -20,7 +31,16 @@ void ServerConnection::Open(const std::string& endpoint, const ClientProtocol& p
   const Result<Address> address = ParseAddress(endpoint);
   if (!address) return events_.OnNotConnected(address.error());
   DialEvents& self = *this;
-  dial_ = std::make_unique<Dial>(runtime_, *address, protocol.dial, protocol.greeting, self);
+  dial_ = std::make_unique<Dial>(runtime_, *address, protocol.dial,
+                                 WithPortFrames(protocol.greeting), self);
+}
+
+void ServerConnection::OpenRelayed(int fd, const std::string& endpoint,
+                                   const ClientProtocol& protocol) {
+  Close();
+  DialEvents& self = *this;
+  dial_ = std::make_unique<Dial>(runtime_, fd, ParseAddress(endpoint).value_or(Address{}),
+                                 protocol.dial, WithPortFrames(protocol.greeting), self);
 }
 
 void ServerConnection::Close() {

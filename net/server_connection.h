@@ -45,6 +45,8 @@ class ServerConnection final : private DialEvents, private ConnectionHandler {
   // Ends the last attempt, and begins one. A server may have named `endpoint`, so it need not be an
   // address: then OnNotConnected is called before this returns.
   void Open(const std::string& endpoint, const ClientProtocol& protocol);
+  // Begins an attempt that takes over `fd`, a socket which leads to `endpoint` through a relay.
+  void OpenRelayed(int fd, const std::string& endpoint, const ClientProtocol& protocol);
   // Without a word to the events. What is still queued is lost.
   void Close();
 

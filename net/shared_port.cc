@@ -123,6 +123,14 @@ void SharedPort::EndStart(ClusterId cluster) {
   channels_.starting().Remove(cluster);
 }
 
+std::shared_ptr<void> SharedPort::TakePlace() {
+  if (*open_ >= options_.connections_max || *open_ >= affordable_) return nullptr;
+  auto place = std::make_shared<Socket>(-1);
+  place->counts = {open_};
+  ++*open_;
+  return place;
+}
+
 void SharedPort::OnSocket(AcceptedSocket accepted) {
   const int fd = accepted.fd;
   auto newcomer = std::make_unique<Newcomer>(runtime_, std::move(accepted));

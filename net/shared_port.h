@@ -58,6 +58,8 @@ class SharedPort {
   void EndStart(ClusterId cluster);
   // The process has descriptors for only so many connections, whatever the options say.
   void LimitTo(std::size_t connections) { affordable_ = connections; }
+  // Counts as a connection while it lives. Null: there is no room.
+  std::shared_ptr<void> TakePlace();
   // For the channels of the trunks that come to this port.
   [[nodiscard]] ChannelRoutes& channels() { return channels_; }
 

@@ -7,6 +7,7 @@
 #include "lockservice/access/secrets.h"
 #include "lockservice/reason.h"
 #include "lockservice/server/inventory.h"
+#include "net/streams/listening_socket.h"
 
 namespace lockservice {
 namespace {
@@ -83,6 +84,12 @@ paxos::Status NativeCaller::Admit() {
   credentials_ = {};
   if (access_.rules() || caller_->is_server) owner_ = OwnerFor(caller_->user);
   return paxos::Status::Ok();
+}
+
+paxos::Status NativeCaller::AdmitFromAfar() {
+  if (const auto address = paxos::net::ParseAddress(credentials_.remote))
+    credentials_.remote = paxos::net::detail::RelayedRemote(*address);
+  return Admit();
 }
 
 Clearance NativeCaller::Clear(Request& request, Role role) {

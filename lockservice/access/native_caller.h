@@ -28,6 +28,11 @@ class NativeCaller {
   // no error here.
   paxos::Status LogIn(std::string token);
 
+  // Checks its credentials, unless that has been done. Clear does so too.
+  paxos::Status Admit();
+  // For a client that asks to be relayed: as Admit, but it does not count as coming from loopback.
+  paxos::Status AdmitFromAfar();
+
   // Puts the owner into the nonce of an Open. `role` is the server's: what a follower is asked does
   // not happen, and gets no line in the audit log.
   enum class Role : std::uint8_t { kLeader, kFollower };
@@ -50,7 +55,6 @@ class NativeCaller {
     friend bool operator==(const Checked&, const Checked&) = default;
   };
 
-  paxos::Status Admit();
   Clearance ClearByRules(RequestBody& body);
   void ClearRenewal(const Request& request, Clearance& clearance);
   void ReviewGrant(OutgoingResponse& response);

@@ -193,6 +193,9 @@ class Client {
   // Indexes, versions and positions from before such a change mean nothing after it.
   [[nodiscard]] std::uint64_t cluster_changes() const { return cluster_changes_; }
 
+  // ---- for ClientLoop. TakeOutput has what comes of its inputs.
+  [[nodiscard]] paxos::SessionClient& session_client() { return calls_; }
+
   // ---- for lockd's doors
   // Makes a Call of an operation that passes ValidateNewOperation, and is no Acquire or Release.
   CallId CallValid(paxos::Instant now, const Operation& operation,

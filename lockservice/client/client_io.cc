@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <functional>
 #include <utility>
 
 #include "lockservice/client/wire_io.h"
@@ -52,7 +53,11 @@ ClientLoop::ClientLoop(paxos::net::Runtime& runtime, const ClientOptions& option
       events_(events),
       client_(WithTimeForNames(options)),
       options_(options),
-      identity_(std::move(identity)) {
+      identity_(std::move(identity)),
+      connection_(runtime, client_.session_client(),
+                  {std::bind_front(&ClientLoop::ProtocolAt, this),
+                   std::bind_front(ShowToken, std::cref(identity_))},
+                  *this) {
   runtime_.AddTurnHandler(*this);
 }
 
@@ -65,7 +70,8 @@ Instant ClientLoop::OnTurn(Instant now) {
   if (std::exchange(refusal_, std::nullopt)) client_.OnDisconnected(now, link_.link);
   events_.OnTurnEnd();
   CarryOutAll();  // of calls that were made just now
-  return std::exchange(has_sent_near_, false) ? now : client_.next_wakeup();
+  const Instant watch = connection_.EndTurn(now);
+  return std::exchange(has_sent_near_, false) ? now : std::min(watch, client_.next_wakeup());
 }
 
 void ClientLoop::CarryOutAll() {
@@ -150,10 +156,13 @@ void ClientLoop::StartDial(const Connect& connect) {
     was_connected_ = true;
     return client_.OnConnected(Now(), link_.link, kClientLevel);
   }
+  connection_.Open(connect);
+}
+
+paxos::net::detail::ClientProtocol ClientLoop::ProtocolAt(const std::string& endpoint) const {
   // A learned address may have gone to a server of another cluster since.
   const bool is_free = identity_.cluster == paxos::ClusterId{};
-  const paxos::ClusterId cluster =
-      is_free && !IsGiven(connect.endpoint) ? cluster_ : identity_.cluster;
+  const paxos::ClusterId cluster = is_free && !IsGiven(endpoint) ? cluster_ : identity_.cluster;
   auto protocol = detail::ProtocolFor(identity_, cluster, paxos::kFramePayloadBytesMax);
   paxos::net::DialOptions& options = protocol.dial;
   options.connect_time_max = options_.connect_timeout;
@@ -163,11 +172,10 @@ void ClientLoop::StartDial(const Connect& connect) {
   options.connection.unacknowledged_max = 2 * options_.answer_timeout;
   // A new server is sent all that waits there, at once.
   options.connection.write_bytes_max = 2 * options_.window * kRequestBytesMax;
-  connection_.Open(connect.endpoint, protocol);
+  return protocol;
 }
 
 Status ClientLoop::OnConnected(Connection& connection, const Hello& theirs) {
-  if (Status shown = ShowToken(identity_, connection, theirs); !shown.ok()) return shown;
   forbidding_.clear();
   was_connected_ = true;
   gate_ = {};

@@ -18,6 +18,7 @@
 #include "lockservice/client/identity_io.h"
 #include "lockservice/client/level_gate.h"
 #include "lockservice/client/near_server.h"
+#include "net/clients/leader_connection.h"
 #include "net/runtime.h"
 #include "net/server_connection.h"
 
@@ -66,6 +67,7 @@ class ClientLoop final : private paxos::net::TurnHandler,
   void OnMembers(const paxos::MembersStatus& members);
   [[nodiscard]] bool IsGiven(const std::string& endpoint) const;
   void StartDial(const Connect& connect);
+  [[nodiscard]] paxos::net::detail::ClientProtocol ProtocolAt(const std::string& endpoint) const;
   paxos::Status OnConnected(paxos::net::Connection& connection,
                             const paxos::net::Hello& theirs) override;
   void OnNotConnected(const paxos::Status& why) override;
@@ -83,7 +85,7 @@ class ClientLoop final : private paxos::net::TurnHandler,
   const ClientOptions options_;
   ClientIdentity identity_;
   Connect link_{};  // the newest attempt
-  paxos::net::detail::ServerConnection connection_{runtime_, *this};
+  paxos::net::detail::LeaderConnection connection_;
   LevelGate gate_;  // of that connection
   detail::NearServer* near_server_ = nullptr;
   std::unique_ptr<detail::NearServer::Port> near_port_;  // in place of that connection

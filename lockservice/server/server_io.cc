@@ -100,6 +100,8 @@ class ServerLoop::ClientPort final : public paxos::net::detail::ClientListener::
     const Status may = caller_ ? caller_->Permit(request) : Status::Ok();
     return may.ok() ? may : Status(may.code(), std::string(kForbidden) + may.message());
   }
+  bool IsAdmitted() override { return !caller_ || caller_->Admit().ok(); }
+  bool IsAdmittedFromAfar() override { return !caller_ || caller_->AdmitFromAfar().ok(); }
   void OnGone() override { loop_.server_.OnDisconnect(id()); }
 
   ServerLoop& loop_;
@@ -121,6 +123,7 @@ ServerLoop::ServerLoop(paxos::net::Runtime& runtime, paxos::net::TcpTransport& t
                },
                &server.backups()),
       near_ports_(server, options.access, OwnCredentials(options)) {
+  clients_.LeadToLeaderOf(server.session_server());
   server_.set_cluster(options.cluster);
   server_.gate().OwnNoncesBy(paxos::net::detail::OwnedNonce);
 }
@@ -173,7 +176,7 @@ paxos::Instant ServerLoop::OnTurn(paxos::Instant now) {
     runtime_.Flush();
   });
   FollowMembers(now);
-  clients_.SendBackups(now);
+  clients_.EndTurn(now);
   std::vector<OutgoingResponse> responses = server_.TakeOutgoing();
   Send(responses);
   asked_at_.reset();

@@ -37,6 +37,7 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
   Attempt& operator=(const Attempt&) = delete;
 
   void Begin();
+  void BeginRelayed(int fd);
   void GiveUp();
   [[nodiscard]] bool FindsStarting() const;
 
@@ -51,6 +52,7 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
   void TryNext();
   void OnNoAnswer(const std::string& why);
   void OnConnected();
+  std::unique_ptr<Connection> ConnectionOver(int fd);
   void FallBackToPlain();
   void Fail(DialFailure how, const Status& why);
   void FailToConnect(const std::string& why);
@@ -146,11 +148,20 @@ void Dial::Attempt::OnConnected() {
   if (IsSelfConnected(fd_)) return FailToConnect("nobody there");
   deadline_.Cancel();
   descriptor_.Forget();
-  auto connection =
-      std::make_unique<Connection>(runtime_, std::exchange(fd_, -1), options_.connection);
+  Greet(ConnectionOver(std::exchange(fd_, -1)));
+}
+
+void Dial::Attempt::BeginRelayed(int fd) {
+  std::unique_ptr<Connection> connection = ConnectionOver(fd);
+  connection->socket().SetRelayed(address_);
+  Greet(std::move(connection));
+}
+
+std::unique_ptr<Connection> Dial::Attempt::ConnectionOver(int fd) {
+  auto connection = std::make_unique<Connection>(runtime_, fd, options_.connection);
   if (tls_ != nullptr)
     connection->socket().BeginTls(*tls_, address_.host, greeting_.ours().cluster);
-  Greet(std::move(connection));
+  return connection;
 }
 
 void Dial::Attempt::Greet(std::unique_ptr<Connection> connection) {
@@ -226,6 +237,14 @@ Dial::Dial(Runtime& runtime, const Address& address, const DialOptions& options,
            DialEvents& events)
     : attempt_(std::make_shared<Attempt>(runtime, address, options, std::move(greeting), events)) {
   attempt_->Begin();
+}
+
+Dial::Dial(Runtime& runtime, int relayed, const Address& address, const DialOptions& options,
+           Greeting greeting, DialEvents& events) {
+  DialOptions once = options;
+  once.falls_back_to_plain = false;  // that takes another socket
+  attempt_ = std::make_shared<Attempt>(runtime, address, once, std::move(greeting), events);
+  attempt_->BeginRelayed(relayed);
 }
 
 Dial::~Dial() { attempt_->GiveUp(); }

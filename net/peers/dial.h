@@ -58,6 +58,9 @@ class Dial {
   // `events` must outlive it.
   Dial(Runtime& runtime, const Address& address, const DialOptions& options, Greeting greeting,
        DialEvents& events);
+  // Internal. It takes over `relayed`, a socket that leads to `address` through another server.
+  Dial(Runtime& runtime, int relayed, const Address& address, const DialOptions& options,
+       Greeting greeting, DialEvents& events);
   // Gives up silently.
   ~Dial();
   Dial(const Dial&) = delete;

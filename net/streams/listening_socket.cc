@@ -32,6 +32,10 @@ std::uint64_t detail::SocketsTurnedAway() { return sockets_turned_away; }
 
 bool detail::IsUnableToAccept(Instant now) { return now < unable_to_accept_until.load(); }
 
+std::string detail::RelayedRemote(const Address& origin) {
+  return ShortText(origin) + " (relayed)";
+}
+
 Result<std::shared_ptr<ListeningSocket>> ListeningSocket::Open(Runtime& runtime,
                                                                ListeningOptions options) {
   auto socket = std::make_shared<ListeningSocket>(runtime, std::move(options));
@@ -84,13 +88,33 @@ void ListeningSocket::Pause() {
 
 void ListeningSocket::HandOver(int fd, std::shared_ptr<void> place) {
   const Address remote = RemoteOf(fd);
-  if (!HasRoomFor(remote.host)) return TurnAway(fd);
+  Admit({.fd = fd, .is_from_loopback = IsLoopback(remote)}, remote.host, std::move(place));
+}
+
+// The old function has the place that came with the socket.
+void ListeningSocket::HandOverRelayed(AcceptedSocket socket, const Address& origin) {
+  socket.on_closed();
+  Admit({.fd = socket.fd, .relayed_from = origin}, origin.host,
+        std::make_shared<std::function<void()>>(std::move(socket.on_closed)));
+}
+
+void ListeningSocket::Admit(AcceptedSocket socket, const std::string& host,
+                            std::shared_ptr<void> place) {
+  if (!HasRoomFor(host)) return TurnAway(socket.fd);
   ++connections_;
-  ++connections_from_[remote.host];
-  const auto leave = [weak = weak_from_this(), host = remote.host, place = std::move(place)] {
+  ++connections_from_[host];
+  socket.on_closed = [weak = weak_from_this(), host, place = std::move(place)] {
     if (const auto self = weak.lock()) self->Leave(host);
   };
-  options_.on_socket({.fd = fd, .is_from_loopback = IsLoopback(remote), .on_closed = leave});
+  options_.on_socket(std::move(socket));
+}
+
+std::shared_ptr<void> ListeningSocket::TakePlace() {
+  if (connections_ >= options_.connections_max) return nullptr;
+  ++connections_;
+  return {this, [weak = weak_from_this()](void* /*nothing*/) {
+            if (const auto self = weak.lock()) --self->connections_;
+          }};
 }
 
 // Nothing is waited for: whoever is too many gets what its socket takes at once.

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "net/address.h"
@@ -22,12 +23,16 @@ std::uint64_t SocketsTurnedAway();
 // Whether connections have been waiting for seconds at a port of this process, which has no
 // descriptor or no memory to accept any of them. From any thread.
 bool IsUnableToAccept(Instant now);
+// The name of a connection's other side if a server relays between them: "10.0.0.9:40312
+// (relayed)". It is no address, so nobody takes it for one on loopback.
+std::string RelayedRemote(const Address& origin);
 }  // namespace detail
 
 struct AcceptedSocket {
   int fd = -1;  // to be taken over
   bool is_from_loopback = false;
   std::function<void()> on_closed{};  // to be called when `fd` is closed; frees its place
+  std::optional<Address> relayed_from{};
 };
 
 struct ListeningOptions {
@@ -54,6 +59,10 @@ class ListeningSocket final : public std::enable_shared_from_this<ListeningSocke
   // Takes over a socket as if it had accepted it, and keeps `place` for as long as that is open.
   // One that gets all its sockets in this way is only constructed, and binds nothing.
   void HandOver(int fd, std::shared_ptr<void> place = {});
+  // Takes back a socket that it has handed out, and hands it out again as coming from `origin`.
+  void HandOverRelayed(AcceptedSocket socket, const Address& origin);
+  // Counts as a connection while it lives. Null: there is no room.
+  std::shared_ptr<void> TakePlace();
 
   [[nodiscard]] const Address& address() const { return options_.address; }
   [[nodiscard]] std::size_t connections() const { return connections_; }
@@ -62,6 +71,7 @@ class ListeningSocket final : public std::enable_shared_from_this<ListeningSocke
   Status Bind();
   void Accept();
   void Pause();
+  void Admit(AcceptedSocket socket, const std::string& host, std::shared_ptr<void> place);
   void TurnAway(int fd) const;
   [[nodiscard]] bool HasRoomFor(const std::string& host) const;
   void Leave(const std::string& host);

@@ -332,6 +332,18 @@ void SocketStream::OnSocketClosed(std::function<void()> function) {
   on_closed_ = std::move(function);
 }
 
+std::optional<AcceptedSocket> SocketStream::Release() {
+  const auto self = shared_from_this();  // the loop lets go of it
+  if (stage_ == Stage::kOpen) Write();
+  std::optional<AcceptedSocket> released;
+  if (stage_ == Stage::kOpen && queued_bytes() == 0) {
+    descriptor_.Forget();
+    released = {.fd = std::exchange(fd_, -1), .on_closed = std::exchange(on_closed_, {})};
+  }
+  Close({ErrorCode::kUnavailable, "its socket was handed on"});
+  return released;
+}
+
 // It goes on reading: closing a socket with unread bytes would discard what it has not sent yet.
 void SocketStream::CloseAfterFlush(Status why) {
   if (stage_ != Stage::kOpen) return;

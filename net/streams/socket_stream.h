@@ -15,6 +15,7 @@
 #include "net/descriptors.h"
 #include "net/runtime.h"
 #include "net/stream.h"
+#include "net/streams/listening_socket.h"
 #include "net/tls/session.h"
 
 namespace paxos::net {
@@ -37,6 +38,11 @@ class SocketStream final : public Stream,
   void Abandon();
   // Runs when the socket is closed, which may be at once.
   void OnSocketClosed(std::function<void()> function);
+  // Writes what is queued, and closes the stream but not its socket. That goes to the caller, with
+  // the function of OnSocketClosed. None: the socket has not taken all, and is closed.
+  std::optional<AcceptedSocket> Release();
+  // Its bytes come from `origin`, through the other side. See detail::RelayedRemote.
+  void SetRelayed(const Address& origin) { remote_ = detail::RelayedRemote(origin); }
 
   // One of these may be called right after Open. The first is for a dialer. After the others, the
   // first byte that comes decides; with RequireTls, a plain stream is sent `when_plain` and closed.

@@ -177,9 +177,48 @@ void SessionClient::BeginConnection(LinkId link, std::optional<detail::ServerKin
 
 void SessionClient::OnDisconnected(Instant now, LinkId link) {
   if (!link_.IsCurrent(link)) return;
+  link_.TryLast();
   link_.Leave(now);
   detail::Retries::EndLongRests(calls_, link_.id());
   ForgetConnection();
+}
+
+detail::Expectation SessionClient::Expect() const {
+  using Owed = detail::Expectation::Owed;
+  const bool is_closing = validity_.state(Instant{}) == SessionState::kClosed && calls_.size() > 0;
+  detail::Expectation expected{
+      .waits = calls_.waiting_calls() > 0,
+      .needs_leader = opening_ || validity_.IsOpen() || link_.follows_hint() || is_closing};
+  if (calls_.sent_calls() == 0 && !calls_.HasWaits()) return expected;
+  expected.patience = options_.answer_timeout;
+  // A keep-alive is sent in the turn in which it is made.
+  if (calls_.sent_calls() > (keep_alives_.call() ? 1U : 0U)) {
+    expected.owed = Owed::kAnswers;
+  } else {
+    expected.owed = keep_alives_.call() ? Owed::kKeepAlive : Owed::kLateReply;
+    expected.gathering = detail::Retries::GatheringFor(validity_.ttl());
+    expected.patience = retries_.PatienceForSignOfLife(validity_.ttl(), keep_alives_.timeouts());
+  }
+  expected.patience += retries_.PatienceForDistance(link_.connect_time());
+  if (calls_.sent_calls() > 0)
+    expected.times_out_at = std::max(calls_.next_stage_alarm(), retries_.busy_until());
+  return expected;
+}
+
+void SessionClient::OnSilent(Instant now, LinkId link) {
+  if (!link_.IsUp() || !link_.IsCurrent(link)) return;
+  keep_alives_.OnTimedOut();
+  link_.TryLast();
+  LeaveServer(now);
+}
+
+bool SessionClient::OnNewLeader(Instant now, const std::string& address) {
+  if (link_.LeadsTo(address)) return false;
+  if (link_.IsCurrent(link_.id())) output_.disconnect = link_.id();
+  link_.GoTo(now, address);
+  detail::Retries::EndLongRests(calls_, link_.id());
+  ForgetConnection();
+  return true;
 }
 
 SessionClientOutput SessionClient::TakeOutput() {
@@ -201,6 +240,7 @@ Instant SessionClient::next_wakeup() const {
 void SessionClient::Advance(Instant now) { AdvanceAndSend(now, nullptr); }
 
 void SessionClient::AdvanceAndSend(Instant now, const Send& send) {
+  if (link_.HasTimedOut(now)) link_.TryLast();
   if (link_.HasTimedOut(now) || link_.IsDueHome(now)) LeaveServer(now);
   if (ties_.is_at_older_server() && link_.IsUp()) AvoidOlderServer(now);
   while (const std::optional<CallId> due = calls_.FirstDue(now)) OnAlarm(now, *due);
@@ -362,6 +402,7 @@ void SessionClient::OnAlarm(Instant now, CallId id) {
     return calls_.SetStage(id, CallStage::kSent, retries_.busy_until());
   }
   calls_.NoteTimeouts();
+  link_.TryLast();
   LeaveServer(now);
 }
 

@@ -39,6 +39,7 @@
 
 #include "paxos/random.h"
 #include "paxos/session/client/ended_call.h"
+#include "paxos/session/client/expectation.h"
 #include "paxos/session/client/options.h"
 #include "paxos/session/client/pending_calls.h"
 #include "paxos/session/client/renewals.h"
@@ -150,6 +151,18 @@ class SessionClient {
   [[nodiscard]] std::size_t pending() const { return calls_.size(); }
   // The instance id that the last connection's server has told; 0: none.
   [[nodiscard]] InstanceId instance() const { return ties_.instance(); }
+
+  // ---- internal, for net::detail::LeaderConnection
+  [[nodiscard]] const ClientLink& link() const { return link_; }
+  [[nodiscard]] detail::Expectation Expect() const;
+  // The server has given no sign of life for Expectation::patience.
+  void OnSilent(Instant now, LinkId link);
+  // Another server has named the leader. False: the client is there already, or on its way.
+  bool OnNewLeader(Instant now, const std::string& address);
+  // Before OnConnected: the server is reached only through the one at `address`.
+  void OnRelayedBy(LinkId link, const std::string& address) {
+    if (link_.IsCurrent(link)) link_.OnRelayedBy(address);
+  }
 
  private:
   // ---- what follows from an input

@@ -48,6 +48,9 @@ class BasicCallTable {
   // A call in the stage kSent counts with `bytes` until it leaves that stage.
   void CountAsSent(CallId id, std::size_t bytes) { sent_bytes_ += counted_[id] = bytes; }
   [[nodiscard]] std::size_t sent_bytes() const { return sent_bytes_; }
+  // How many calls are in the stages kSent and kWaiting.
+  [[nodiscard]] std::size_t sent_calls() const { return sent_calls_; }
+  [[nodiscard]] std::size_t waiting_calls() const { return waiting_calls_; }
 
   // ---- sequence numbers
   // A new session: seqs from `first_seq` on. No call of an earlier session may be left.
@@ -73,6 +76,10 @@ class BasicCallTable {
   // A call whose act_at or deadline has come.
   [[nodiscard]] std::optional<CallId> FirstDue(Instant now) const;
   [[nodiscard]] Instant next_alarm() const;
+  // The first act_at.
+  [[nodiscard]] Instant next_stage_alarm() const {
+    return stage_alarms_.least().value_or(Alarm{kNever, CallId{}}).first;
+  }
 
  private:
   using Alarm = std::pair<Instant, CallId>;
@@ -94,6 +101,8 @@ class BasicCallTable {
   SmallSet<Alarm> deadlines_;
   std::map<CallId, std::size_t> counted_;
   std::size_t sent_bytes_ = 0;
+  std::size_t sent_calls_ = 0;
+  std::size_t waiting_calls_ = 0;
   std::uint64_t next_seq_ = 1;
   SmallSet<std::uint64_t> pending_;  // without a final answer, and not known to wait
   std::set<std::uint64_t> waiting_;
@@ -234,6 +243,8 @@ template <class Call, class Map>
 void BasicCallTable<Call, Map>::Index(CallId id, const Call& call) {
   if (call.stage == CallStage::kReady) ready_.Insert(id);
   if (call.stage == CallStage::kHeld) held_.Insert(id);
+  if (call.stage == CallStage::kSent) ++sent_calls_;
+  if (call.stage == CallStage::kWaiting) ++waiting_calls_;
   if (call.act_at != kNever) stage_alarms_.Insert({call.act_at, id});
 }
 
@@ -241,6 +252,8 @@ template <class Call, class Map>
 void BasicCallTable<Call, Map>::Unindex(CallId id, const Call& call) {
   if (call.stage == CallStage::kReady) ready_.Erase(id);
   if (call.stage == CallStage::kHeld) held_.Erase(id);
+  if (call.stage == CallStage::kSent) --sent_calls_;
+  if (call.stage == CallStage::kWaiting) --waiting_calls_;
   if (call.act_at != kNever) stage_alarms_.Erase({call.act_at, id});
 }
 

@@ -89,6 +89,16 @@ void ClientLink::Redirect(Instant now, const std::string& address) {
   GoDown(now + delay);
 }
 
+// All clients of the old leader get the news at once.
+void ClientLink::GoTo(Instant now, const std::string& address) {
+  hint_ = address;
+  hinted_by_ = endpoint_;
+  hints_followed_ = 0;
+  GoDown(now + Backoff(1, options_.backoff_max));
+}
+
+void ClientLink::OnRelayedBy(const std::string& address) { endpoints_.OnRelayedBy(address); }
+
 void ClientLink::SetServers(const std::vector<std::string>& addresses) {
   if (!options_.learns_endpoints) return;
   if (IsUp()) endpoints_.OnReached();

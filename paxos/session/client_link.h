@@ -56,12 +56,31 @@ class ClientLink {
     return link == link_ && stage_ != Stage::kDown;
   }
   [[nodiscard]] LinkId id() const { return link_; }
+  // The connection or the attempt is to this address.
+  [[nodiscard]] bool LeadsTo(const std::string& address) const {
+    return stage_ != Stage::kDown && endpoint_ == address;
+  }
+  // A server has named the address of this attempt as the leader's.
+  [[nodiscard]] bool follows_hint() const {
+    return !hint_.empty() && endpoint_ == hint_ && hint_ != home_;
+  }
+  [[nodiscard]] bool has_home() const { return !home_.empty(); }
+  // As ClientEndpoints::Others.
+  [[nodiscard]] std::vector<std::string> OtherServers() const {
+    return endpoints_.Others(endpoint_);
+  }
 
   void OnConnected();
   // Closed, refused or hung: try the next server.
   void Leave(Instant now);
   // The server does not lead; `address` does, or is empty.
   void Redirect(Instant now, const std::string& address);
+  // Before Leave: the server has failed, so all others get their turn first.
+  void TryLast() { endpoints_.TryLast(); }
+  // Another server says that `address` leads. The attempt begins after a moment's jitter.
+  void GoTo(Instant now, const std::string& address);
+  // The attempt has succeeded only through the server at `address`, which gets the next one.
+  void OnRelayedBy(const std::string& address);
   // The addresses of the cluster's servers, for the attempts to come.
   void SetServers(const std::vector<std::string>& addresses);
   // The server to prefer; empty: none. After it has failed, others serve for a growing while.

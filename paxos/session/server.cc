@@ -405,14 +405,32 @@ ServerAnswer SessionServer::WhyRefused(Refusal why, std::optional<NodeId> leader
 // A node that hears itself named does not know better than its client.
 NotLeader SessionServer::WhereToAsk(std::optional<NodeId> leader) const {
   if (!leader || *leader == self_) return NotLeader{};
-  const auto given = client_addresses_.find(*leader);
+  return NotLeader{leader, ClientAddressOf(*leader)};
+}
+
+std::string SessionServer::ClientAddressOf(NodeId node) const {
+  const auto given = client_addresses_.find(node);
   const bool is_as_given = node_.replica().configurations().newest().version == 0;
-  if (is_as_given && given != client_addresses_.end()) return NotLeader{leader, given->second};
+  if (is_as_given && given != client_addresses_.end()) return given->second;
   const Configuration members = node_.replica().KnownMembers();
-  const MemberInfo* member = members.Find(*leader);
+  const MemberInfo* member = members.Find(node);
   if (member != nullptr && (member->has_moved || given == client_addresses_.end()))
-    return NotLeader{leader, member->client_address};
-  return NotLeader{leader, given == client_addresses_.end() ? "" : given->second};
+    return member->client_address;
+  return given == client_addresses_.end() ? "" : given->second;
+}
+
+NodeId SessionServer::KnownLeader() const {
+  if (node_.failed()) return {};
+  if (IsLeading()) return self_;
+  const NodeId hint = node_.replica().leader_hint().value_or(NodeId{});
+  return hint == self_ ? NodeId{} : hint;
+}
+
+detail::LeaderNews SessionServer::DescribeLeader() const {
+  const NodeId leader = KnownLeader();
+  if (leader == NodeId{}) return {};
+  const Replica& replica = node_.replica();
+  return {replica.instance(), replica.acceptor().promised(), leader, ClientAddressOf(leader)};
 }
 
 // Reads that a server answers from its own state, and that say how old it is [R2].

@@ -31,6 +31,7 @@
 
 #include "paxos/node.h"
 #include "paxos/session/keeper.h"
+#include "paxos/session/leader_news.h"
 #include "paxos/session/pending_requests.h"
 #include "paxos/session/request_table.h"
 #include "paxos/session/state_age.h"
@@ -165,6 +166,11 @@ class SessionServer final : private NodeEvents {
     AnswerKeepAlives();
   }
 
+  // ---- internal, for a port for clients
+  // This node too, if it leads. 0: it knows none.
+  [[nodiscard]] NodeId KnownLeader() const;
+  [[nodiscard]] detail::LeaderNews DescribeLeader() const;
+
  private:
   std::optional<ProposalId> Admit(Instant now, const Asker& asker, std::optional<CallKey> call);
   bool Attach(const CallKey& call, const Asker& asker);
@@ -194,6 +200,7 @@ class SessionServer final : private NodeEvents {
   void Answer(const Asker& asker, ServerAnswer&& answer);
   [[nodiscard]] ServerAnswer WhyRefused(Refusal why, std::optional<NodeId> leader) const;
   [[nodiscard]] NotLeader WhereToAsk(std::optional<NodeId> leader) const;
+  [[nodiscard]] std::string ClientAddressOf(NodeId node) const;
 
   const NodeId self_;
   const std::map<NodeId, std::string> client_addresses_;

@@ -54,9 +54,10 @@ Caller::Caller(net::Runtime& runtime, const ClientOptions& options,
       calls_(calls, {.payload_bytes_max = kRequestBytesMax,
                      .executed_refusal = kCallTookEffect,
                      .sent_bytes_max = kSentBytesMax}),
-      connection_(runtime, {std::bind_front(&Caller::OnAccepted, this),
-                            std::bind_front(&Caller::OnResponse, this),
-                            std::bind_front(&Caller::Lose, this)}) {
+      connection_(
+          runtime, calls_,
+          {std::bind_front(&Caller::OnAccepted, this), std::bind_front(&Caller::OnResponse, this),
+           std::bind_front(&Caller::Lose, this)}) {
   runtime_.AddTurnHandler(*this);
 }
 
@@ -225,7 +226,8 @@ Instant Caller::OnTurn(Instant now) {
   GiveUpWhatIsDue(now, ended);
   for (EndedCall& each : ended) Deliver(each);
   if (!ended.empty() || !todo.states.empty()) return now;  // their callbacks may have called again
-  return std::min({calls_.next_wakeup(), delayed_.empty() ? kNever : delayed_.begin()->first,
+  const Instant watch = connection_.EndTurn(now);
+  return std::min({watch, calls_.next_wakeup(), delayed_.empty() ? kNever : delayed_.begin()->first,
                    give_ups_.empty() ? kNever : give_ups_.least()->first});
 }
 
@@ -284,7 +286,7 @@ void Caller::Connect(const paxos::Connect& wish) {
   // All of the group's servers may have moved while this client was not connected.
   if (++attempts_ % kAttemptsBeforeSearch == 0 && SearchesAllHosts())
     calls_.SetServers(options_.shared->WithSomeHosts(servers_));
-  connection_.Open(endpoint_);
+  connection_.Open(wish);
 }
 
 void Caller::Disconnect() {

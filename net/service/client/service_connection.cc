@@ -11,6 +11,12 @@ namespace paxos::service::detail {
 
 using paxos::detail::ServerKind;
 
+ServiceConnection::ServiceConnection(net::Runtime& runtime, SessionClient& client, Events events)
+    : runtime_(runtime),
+      events_(std::move(events)),
+      socket_(runtime, client, {[this](const std::string& /*endpoint*/) { return MakeProtocol(); }},
+              *this) {}
+
 Status ServiceConnection::Configure(const ClientOptions& options, ClusterId cluster) {
   near_port_ = options.near_port;
   cluster_ = options.cluster.empty() ? cluster : ClusterIdOf(options.cluster);
@@ -25,21 +31,25 @@ Status ServiceConnection::Configure(const ClientOptions& options, ClusterId clus
   return Status::Ok();
 }
 
-void ServiceConnection::Open(const std::string& endpoint) {
+void ServiceConnection::Open(const Connect& wish) {
   Close();
-  if (near_port_ != nullptr && near_port_->IsOpenAt(endpoint)) {
+  if (near_port_ != nullptr && near_port_->IsOpenAt(wish.endpoint)) {
     near_.emplace(runtime_, near_port_,
                   NearConnection::Events{[this] { events_.on_connected(ServerKind::kChecksTies); },
                                          events_.on_response,
                                          std::bind_front(&ServiceConnection::OnClosed, this)});
     return;
   }
+  socket_.Open(wish);
+}
+
+net::detail::ClientProtocol ServiceConnection::MakeProtocol() const {
   // Files that cannot be used leave the old certificates in use.
   if (reloads_tls_ && tls_->HaveFilesChanged()) static_cast<void>(tls_->Reload());
   net::DialOptions options{.connection = ClientConnectionOptions(), .tls = tls_, .trunks = trunks_};
   options.connection.write_bytes_max =
       std::numeric_limits<std::size_t>::max();  // calls are bounded
-  socket_.Open(endpoint, {GreetingOf({.role = net::Role::kClient, .cluster = cluster_}), options});
+  return {GreetingOf({.role = net::Role::kClient, .cluster = cluster_}), options};
 }
 
 void ServiceConnection::Close() {

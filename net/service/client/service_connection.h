@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "net/server_connection.h"
+#include "net/clients/leader_connection.h"
 #include "net/service/client/near_port.h"
 #include "net/service/options.h"
 #include "net/tls/tls.h"
@@ -26,21 +26,23 @@ class ServiceConnection final : private net::detail::ServerConnectionEvents {
     std::function<void(const Status& why)> on_lost{};
   };
 
-  // `runtime` must outlive it.
-  ServiceConnection(net::Runtime& runtime, Events events)
-      : runtime_(runtime), events_(std::move(events)) {}
+  // `runtime` and `client` must outlive it.
+  ServiceConnection(net::Runtime& runtime, SessionClient& client, Events events);
   // Loads the certificates. `cluster` counts if `options` name none. If it is 0 too, the connection
   // keeps to the cluster of its certificate, or else to the first one that it meets.
   Status Configure(const ClientOptions& options, ClusterId cluster);
 
   // Ends the last attempt, and begins one.
-  void Open(const std::string& endpoint);
+  void Open(const Connect& wish);
   // Without a word to the events.
   void Close();
   void Send(RequestId id, const SessionRequestBody& body);
   [[nodiscard]] bool is_connected() const;
+  // As in LeaderConnection.
+  Instant EndTurn(Instant now) { return socket_.EndTurn(now); }
 
  private:
+  [[nodiscard]] net::detail::ClientProtocol MakeProtocol() const;
   Status OnConnected(net::Connection& connection, const net::Hello& theirs) override;
   void OnNotConnected(const Status& why) override { OnClosed(why); }
   Status OnFrame(const Frame& frame) override { return events_.on_response(frame.payload); }
@@ -53,7 +55,7 @@ class ServiceConnection final : private net::detail::ServerConnectionEvents {
   std::shared_ptr<net::detail::Trunks> trunks_;
   bool reloads_tls_ = false;
   ClusterId cluster_{};
-  net::detail::ServerConnection socket_{runtime_, *this};
+  net::detail::LeaderConnection socket_;
   std::optional<NearConnection> near_;  // in its place
 };
 

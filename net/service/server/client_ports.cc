@@ -79,6 +79,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
                 "a backup takes the certificate of a server, or of user admin"};
   }
 
+  bool IsAdmitted() override { return is_known_; }
   void OnGone() override { owner_.events_.OnClientGone(id()); }
 
   ClientPorts& owner_;

@@ -43,6 +43,8 @@ class ClientPorts final {
   ClientPorts(ClientPortEvents& events, Log log, paxos::detail::Backups* backups = nullptr);
   ~ClientPorts() { near_->Close(); }
 
+  // As in ClientListener.
+  void LeadToLeaderOf(const SessionServer& server) { clients_.LeadToLeaderOf(server); }
   // With `tls`, only clients that show a certificate of `cluster` are served.
   Status Open(net::Runtime& runtime, const net::Address& address, ClusterId cluster, NodeId self,
               const std::shared_ptr<const net::Tls>& tls,
@@ -58,7 +60,8 @@ class ClientPorts final {
   // A host administers the group only while a member has its name.
   void SetMemberNames(std::set<std::string> names) { member_names_ = std::move(names); }
   void SendToAll(const std::string& response);
-  void SendBackups(Instant now) { clients_.SendBackups(now); }
+  // At the end of each turn. It also sends news of the leader.
+  void SendBackups(Instant now) { clients_.EndTurn(now); }
   // For clients in this process, which have the rights of this server.
   [[nodiscard]] const std::shared_ptr<detail::NearPort>& near() const { return near_; }
 

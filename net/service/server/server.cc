@@ -118,6 +118,7 @@ Server::Server(net::Runtime& runtime, const ServiceOptions& options, const Shell
       lead_(sessions_, options),
       on_members_(options.on_members) {
   sessions_.node().SliceBy(net::Slices{});  // for the reads that the loop answers itself
+  ports_.LeadToLeaderOf(sessions_);
   if (!machine.HasEqualSnapshots()) backups_.RefuseComparisons();
 }
 

@@ -1,6 +1,7 @@
 #include "paxos/session/client/endpoints.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "paxos/check.h"
@@ -97,6 +98,33 @@ void ClientEndpoints::OnUnreachable() {
   entry->has_failed = true;
   entry->is_aside = !entry->is_listed && HasLearned();
   wants_given_ = is_in_turn_ && !entry->is_given;
+}
+
+void ClientEndpoints::TryLast() {
+  if (const auto entry = Find(current_); entry != entries_.end()) MoveToBack(entry);
+}
+
+void ClientEndpoints::OnRelayedBy(const std::string& address) {
+  OnUnreachable();
+  TryLast();
+  current_ = address;
+  OnReached();
+  if (const auto entry = Find(address); entry != entries_.end())
+    std::rotate(entries_.begin(), entry, entry + 1);
+}
+
+std::vector<std::string> ClientEndpoints::Others(const std::string& own) const {
+  Entries others;
+  for (const Entry& entry : entries_) {
+    const bool may_be_balancer = entry.is_given && !entry.is_listed && HasLearned();
+    if (entry.address != own || (may_be_balancer && entries_.size() > 1)) others.push_back(entry);
+  }
+  std::ranges::stable_sort(others, {}, [&](const Entry& e) {
+    return std::tuple(e.address == own, e.has_failed, e.is_aside, !e.is_given);
+  });
+  std::vector<std::string> addresses;
+  for (Entry& entry : others) addresses.push_back(std::move(entry.address));
+  return addresses;
 }
 
 ClientEndpoints::Entries::iterator ClientEndpoints::Find(const std::string& address) {

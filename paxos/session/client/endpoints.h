@@ -41,8 +41,17 @@ class ClientEndpoints {
   // Of the attempt at the current address.
   void OnReached();
   void OnUnreachable();
+  // The current address goes to the end of the turn.
+  void TryLast();
+  // The current address was reached only through the server at `address`. That one becomes the
+  // current address, and has the next turn.
+  void OnRelayedBy(const std::string& address);
   // The search is over.
   void OnProgress() { searches_since_.reset(); }
+
+  // Where a client at `own` may find another server, the most promising address first. A given
+  // address that is in no list may be that of a balancer, so `own` may be the last one.
+  [[nodiscard]] std::vector<std::string> Others(const std::string& own) const;
 
   // The current address was set aside, and was tried between two others that are not.
   [[nodiscard]] bool is_on_detour() const { return is_on_detour_; }

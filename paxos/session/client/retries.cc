@@ -30,6 +30,15 @@ Duration Retries::PatienceForKeepAlive(std::uint32_t timeouts) const {
   return Doubled(kGathering + answer_timeout_, timeouts);
 }
 
+// A session with a short TTL must have time left to find another path.
+Duration Retries::PatienceForSignOfLife(Duration ttl, std::uint32_t timeouts) const {
+  return Doubled(std::clamp(ttl / 10, answer_timeout_ / 2, answer_timeout_), timeouts);
+}
+
+Duration Retries::GatheringFor(Duration ttl) {
+  return std::min<Duration>(std::chrono::seconds{1}, ttl / 10);
+}
+
 // A server has to read a call in order to refuse it. If long calls came back as soon as short ones,
 // a few thousand clients would leave it no time for anything else. How long the call has taken so
 // far shows how large the overload is. A caller that still waits gets further attempts.

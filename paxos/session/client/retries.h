@@ -22,6 +22,9 @@ class Retries {
   // What is added to that on a connection which took so long to be made.
   [[nodiscard]] Duration PatienceForDistance(Duration connect_time) const;
   [[nodiscard]] Duration PatienceForKeepAlive(std::uint32_t timeouts) const;
+  [[nodiscard]] Duration PatienceForSignOfLife(Duration ttl, std::uint32_t timeouts) const;
+  // How long a leader with the default options may hold back the answer to a keep-alive (S03).
+  static Duration GatheringFor(Duration ttl);
   // The server says that it is working on what it owes, and is not left until busy_until.
   void OnBusy(Instant now) { busy_until_ = now + answer_timeout_; }
   void OnConnectionEnded() { busy_until_ = Instant::min(); }

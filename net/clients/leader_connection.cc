@@ -1,0 +1,128 @@
+#include "net/clients/leader_connection.h"
+
+#include <utility>
+
+namespace paxos::net::detail {
+namespace {
+
+using paxos::detail::LeaderNews;
+
+// A dial that takes longer may be to a leader that has frozen.
+constexpr Duration kDialPatience = std::chrono::milliseconds{250};
+
+}  // namespace
+
+LeaderConnection::LeaderConnection(Runtime& runtime, SessionClient& client, ClientAccess access,
+                                   ServerConnectionEvents& events)
+    : runtime_(runtime), client_(client), access_(std::move(access)), events_(events) {}
+
+// ---- the connection -------------------------------------------------------------------------
+
+void LeaderConnection::Open(const Connect& wish) {
+  wish_ = wish;
+  dials_since_ = Now();
+  const std::string lookout = lookout_ != nullptr ? lookout_->WhoNames(wish.endpoint) : "";
+  const bool follows_hint = client_.link().follows_hint();
+  if (!lookout.empty() && !follows_hint) informant_ = lookout;
+  const bool may_be_relayed = (follows_hint || !lookout.empty()) && informant_ != wish.endpoint;
+  paths_.Open(wish.endpoint, may_be_relayed ? informant_ : "");
+}
+
+void LeaderConnection::Close() {
+  paths_.Close();
+  dials_since_.reset();
+}
+
+Status LeaderConnection::OnConnected(Connection& connection, const Hello& theirs) {
+  silence_ = SilenceWatch(Now() - *std::exchange(dials_since_, std::nullopt));
+  server_ = theirs;
+  known_ = {};
+  if (paths_.is_relayed())
+    client_.OnRelayedBy(wish_.link, informant_);
+  else
+    informant_ = wish_.endpoint;
+  if (lookout_ != nullptr) lookout_->Reconsider();
+  return events_.OnConnected(connection, theirs);
+}
+
+void LeaderConnection::OnNotConnected(const Status& why) {
+  dials_since_.reset();
+  events_.OnNotConnected(why);
+}
+
+Status LeaderConnection::OnFrame(const Frame& frame) {
+  if (frame.type == FrameType::kLeaderNews) return OnProbeAnswered(frame.payload);
+  silence_.OnResponse();
+  return events_.OnFrame(frame);
+}
+
+// ---- silence --------------------------------------------------------------------------------
+
+Instant LeaderConnection::EndTurn(Instant now) {
+  const SilenceWatch::Advice advice = Advise(now);
+  if (advice.leaves) {
+    client_.OnSilent(now, wish_.link);
+    return now;
+  }
+  if (advice.probes) {
+    paths_.Send(FrameType::kLeaderNews, 0, kNoPayload);
+    if (lookout_ != nullptr) lookout_->Check();
+  }
+  if (advice.looks_out && !client_.link().has_home())
+    LookOut();
+  else if (lookout_ != nullptr)
+    lookout_->Spare();
+  return advice.next;
+}
+
+SilenceWatch::Advice LeaderConnection::Advise(Instant now) {
+  if (server_ && !TellsOfLeaders(*server_)) return {};
+  if (is_connected()) return silence_.Advise(now, client_.Expect());
+  if (!dials_since_ || !client_.Expect().needs_leader) return {};
+  const Instant due = *dials_since_ + kDialPatience;
+  return {.looks_out = now >= due, .next = now >= due ? kNever : due};
+}
+
+// The probe came behind all requests, so they have arrived. A leader answers each, and one that has
+// lost its quorum steps down and says so. To send them again would only add to its load.
+Status LeaderConnection::OnProbeAnswered(std::string_view payload) {
+  const auto news = Decode<LeaderNews>(payload);
+  if (!news) return news.error().Annotate("news of the leader");
+  silence_.OnProbeAnswered();
+  if (news->leader != server_->node) return Status::Ok();
+  client_.OnBusy(Now(), wish_.link);
+  if (news->ballot >= known_.ballot) known_ = *news;
+  return Status::Ok();
+}
+
+// ---- news -----------------------------------------------------------------------------------
+
+void LeaderConnection::LookOut() {
+  if (lookout_ == nullptr) {
+    lookout_ = std::make_unique<Lookout>(
+        runtime_, access_,
+        Lookout::Events{[this] { return client_.link().OtherServers(); },
+                        std::bind_front(&LeaderConnection::IsOfUseAsLookout, this),
+                        std::bind_front(&LeaderConnection::OnNews, this)});
+  }
+  lookout_->Want(std::max(kDialPatience, 2 * silence_.step()));
+}
+
+bool LeaderConnection::IsOfUseAsLookout(const Hello& other) const {
+  if (!server_) return true;
+  return other.cluster == server_->cluster && (!is_connected() || other.node != server_->node);
+}
+
+// A server may lag, so only newer news counts. A client without a session may be reading at a
+// follower on purpose, and goes only if its own server has lost the lead.
+void LeaderConnection::OnNews(const LeaderNews& news, const std::string& from) {
+  if (paxos::detail::AreOtherInstances(news.instance, client_.instance())) return;
+  if (news.ballot < known_.ballot || news == known_) return;
+  const NodeId own = is_connected() ? server_->node : NodeId{};
+  const bool has_led = std::exchange(known_, news).leader == own && is_connected();
+  if (news.leader == own || news.address.empty()) return;
+  if (!has_led && !client_.Expect().needs_leader) return;
+  if (client_.OnNewLeader(Now(), news.address)) informant_ = from;
+}
+
+}  // namespace paxos::net::detail

@@ -1,0 +1,46 @@
+// What every port for clients understands, whichever protocol it carries
+// (docs/internals/clients.md).
+//
+//   kLeaderNews  client: empty            "Who leads? Tell me again whenever that changes."
+//                server: LeaderNews       at once, so the answer is also a sign of life
+//   kRelay       client: RelayRequest     and then nothing, until the answer
+//                server: empty            The conversation is over, and so is its TLS. The socket
+//                                         leads to the leader, and the client greets it anew.
+//
+// A server that does not relay closes the connection.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "net/peers/hello.h"
+#include "paxos/codec/archive.h"
+#include "paxos/codec/frame.h"
+#include "paxos/session/leader_news.h"
+
+namespace paxos::net::detail {
+
+// A server says this core level in its hello to a client. It would close the connection otherwise.
+inline constexpr std::uint32_t kLeaderNewsLevel = 9;
+
+inline bool TellsOfLeaders(const Hello& server) { return server.levels.core >= kLeaderNewsLevel; }
+
+struct RelayRequest {
+  // Where the client has been told that the leader is. A server only compares it with what it knows
+  // itself, so no client chooses whom a server dials.
+  std::string leader{};
+  // Empty from a client. The server that relays says here where it sees the client.
+  std::string client{};
+  friend PAXOS_SERIALIZE(RelayRequest, leader, client);
+};
+
+// Lets both frames through, in either direction.
+inline void AllowPortFrames(FrameLimits& limits) {
+  constexpr std::uint32_t kBytesMax = 1024;
+  limits.SetCap(FrameType::kLeaderNews, kBytesMax).SetCap(FrameType::kRelay, kBytesMax);
+}
+
+// The payload of a frame that has none.
+inline constexpr auto kNoPayload = [](std::string* /*out*/) {};
+
+}  // namespace paxos::net::detail

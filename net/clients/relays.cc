@@ -1,0 +1,90 @@
+#include "net/clients/relays.h"
+
+#include <unistd.h>
+
+#include <optional>
+#include <utility>
+
+namespace paxos::net::detail {
+namespace {
+
+ClientAccess AccessOfServer(const ListenerOptions& options, ClusterId cluster) {
+  const ClientProtocol protocol{
+      GreetingOfClient(cluster, {{FrameType::kClientResponse, kFramePayloadBytesMax}}),
+      {.tls = options.tls, .falls_back_to_plain = options.admits_plain_from_afar}};
+  return {[protocol](const std::string& /*endpoint*/) { return protocol; }};
+}
+
+// A client is always told "unavailable", which is not logged: it happens at each failover.
+Status NoRelay(const char* why) { return {ErrorCode::kUnavailable, why}; }
+
+std::optional<AcceptedSocket> AnswerAndRelease(Connection& connection) {
+  connection.Send(FrameType::kRelay, 0, kNoPayload);
+  return connection.socket().Release();
+}
+
+}  // namespace
+
+Relays::Relays(Runtime& runtime, Listener& listener, const ListenerOptions& options,
+               const Hello& self)
+    : runtime_(runtime),
+      listener_(listener),
+      self_(self),
+      has_tls_(options.tls != nullptr),
+      access_(AccessOfServer(options, self.cluster)) {}
+
+Result<Relays::Attempt> Relays::OnRequest(Connection& from, const RelayRequest& request,
+                                          const paxos::detail::LeaderNews& known) {
+  const auto ended = [](const Status& status) {
+    return status.ok() ? Result<Attempt>(Attempt()) : status;
+  };
+  const Result<Address> client = ParseAddress(from.remote());
+  if (from.channel() != nullptr || !client)
+    return Status(ErrorCode::kInvalidArgument, "only a direct connection can be relayed");
+  if (!request.client.empty()) return ended(TakeFromServer(from, request.client));
+  if (known.address.empty() || request.leader != known.address)
+    return NoRelay("this server knows of no leader at that address");
+  if (known.leader == self_.node) return ended(GreetAnew(from, *client));  // behind a balancer
+  const std::shared_ptr<void> place = listener_.TakePlace();
+  if (place == nullptr) return Status(ErrorCode::kOverloaded, "too many connections to relay");
+  auto dial = std::make_unique<RelayDial>(
+      runtime_, access_, RelayRequest{known.address, from.remote()},
+      [this, &from, place](const Result<RelayDial::Socket>& leader) {
+        if (!leader) return from.Close(NoRelay("this server does not reach the leader either"));
+        Join(from, leader->fd, place);
+      });
+  dial->Begin(known.address);
+  return dial;
+}
+
+// Without TLS anybody can pass for a server, here as at the port for servers.
+Status Relays::TakeFromServer(Connection& from, const std::string& client) {
+  const Certified who = from.certified().value_or(Certified{});
+  const bool is_server =
+      from.certified() && who.role == Certified::Role::kServer && who.cluster == self_.cluster;
+  if (has_tls_ && !is_server)
+    return {ErrorCode::kNotPermitted, "only a server may say where a client comes from"};
+  Result<Address> address = ParseAddress(client);
+  if (!address || !IsNumeric(*address))
+    return {ErrorCode::kDamaged, "a relayed client whose address cannot be read"};
+  if (IsLoopback(*address)) address->host = ParseAddress(from.remote())->host;
+  return GreetAnew(from, *address);
+}
+
+Status Relays::GreetAnew(Connection& from, const Address& client) {
+  if (std::optional<AcceptedSocket> socket = AnswerAndRelease(from))
+    listener_.GreetRelayed(*std::move(socket), client);
+  return Status::Ok();
+}
+
+void Relays::Join(Connection& client, int leader, const std::shared_ptr<void>& place) {
+  std::optional<AcceptedSocket> socket = AnswerAndRelease(client);
+  if (!socket) return static_cast<void>(::close(leader));
+  const std::uint64_t number = ++last_splice_;
+  splices_.try_emplace(
+      number, runtime_,
+      std::array{*std::move(socket), AcceptedSocket{.fd = leader, .on_closed = [place] {}}},
+      [this, number] { splices_.erase(number); });
+}
+
+}  // namespace paxos::net::detail
