@@ -3,7 +3,8 @@
 // injected and by what clients see, and never by what a server says of itself.
 //
 // Each fault impairs one server, and a group has three voters. So a majority is left while at most
-// one server is impaired. The time counts from when a fault last began or ended.
+// one server is impaired. A client that reaches only some of three whole servers must be served
+// too. The time counts from when a fault last began or ended.
 #pragma once
 
 #include "sim/real/world.h"

@@ -111,6 +111,7 @@ void Injector::Begin(const Fault& fault) {
       return ChangeClock(server, fault);
     case FaultClass::kPartition:
     case FaultClass::kOneWay:
+      return fault.Pick(7, 4) == 0 ? HideFromClients(server, fault) : ChangeLinks(server, fault);
     case FaultClass::kTails:
       return ChangeLinks(server, fault);
     case FaultClass::kLoss:
@@ -299,6 +300,32 @@ void Injector::ChangeLinks(Server& server, const Fault& fault) {
       link->extra_delay = {};
       link->bytes_per_second = 0;
     }
+  });
+}
+
+// The servers go on reaching each other, so this impairs none of them.
+void Injector::HideFromClients(const Server& server, const Fault& fault) {
+  os::Network& network = os::kernel().network;
+  const bool hides_others = fault.Pick(1, 2) == 0;
+  const bool is_one_way = fault.what == FaultClass::kOneWay;
+  const bool hits_output = !is_one_way || fault.Pick(2, 2) == 0;
+  const bool hits_input = !is_one_way || !hits_output;
+  std::vector<os::Link*> links;
+  for (const Server& each : world_.servers) {
+    if ((&each == &server) == hides_others) continue;
+    for (const ClientUnit& client : world_.clients) {
+      if (hits_output) links.push_back(&network.LinkOf(*each.machine, *client.machine));
+      if (hits_input) links.push_back(&network.LinkOf(*client.machine, *each.machine));
+    }
+  }
+  Tell(server, hides_others ? "is the only one that clients reach" : "is hidden from the clients",
+       fault.lasts);
+  world_.Hit(RealMark::kHiddenFromClients);
+  ++world_.hidings;
+  for (os::Link* link : links) ++link->cuts;
+  After(fault.lasts, [this, links] {
+    --world_.hidings;
+    for (os::Link* link : links) --link->cuts;
   });
 }
 

@@ -44,6 +44,7 @@ class Injector {
   void ChangeClock(Server& server, const Fault& fault);
 
   void ChangeLinks(Server& server, const Fault& fault);
+  void HideFromClients(const Server& server, const Fault& fault);
   void Silence(const Server& server, const Fault& fault);
   void Clog(Server& server, const Fault& fault);
   void HoldOutput(const Server& server, Duration span);

@@ -23,9 +23,10 @@ enum class RealMark : std::uint8_t {
   kAddressTaken,
   kOperatorInterrupted,
   kGroupShrunk,
+  kHiddenFromClients,
 };
 
-inline constexpr std::array<NamedMark<RealMark>, 14> kRealMarks = {{
+inline constexpr std::array<NamedMark<RealMark>, 15> kRealMarks = {{
     {RealMark::kTornWrite, {"torn-write", "a power loss tore a write"}},
     {RealMark::kCrashAtDiskCall, {"crash-at-disk-call", "a server crashed between two disk calls"}},
     {RealMark::kCrashAtStart, {"crash-at-start", "a server crashed amid its first messages"}},
@@ -40,6 +41,7 @@ inline constexpr std::array<NamedMark<RealMark>, 14> kRealMarks = {{
     {RealMark::kAddressTaken, {"address-taken", "a server answered at a dead server's address"}},
     {RealMark::kOperatorInterrupted, {"operator-interrupted", "an operator's command was killed"}},
     {RealMark::kGroupShrunk, {"group-shrunk", "the operator removed a voter"}},
+    {RealMark::kHiddenFromClients, {"hidden-from-clients", "clients reached only some servers"}},
 }};
 static_assert(IsInOrder(kRealMarks));
 

@@ -111,6 +111,7 @@ struct World {
   std::deque<ClientUnit> clients;
   std::vector<Group> groups;
   Server* last_leader = nullptr;  // that has begun to lead some group
+  int hidings = 0;  // faults that keep the clients from some servers, but not from all
   bool is_founded = false;
   bool is_rush = false;  // all clients are busy
   bool have_faults_ended = false;
