@@ -51,10 +51,9 @@ struct ReplicaOptions {
   // Added to this node's election time-outs: a node with 0 usually wins against one with more.
   Duration election_handicap = milliseconds{0};
 
-  // An Accept or a fetch without an answer is sent again after this long. For an Accept the wait
-  // doubles each time, up to four election time-outs, until a later heartbeat is acknowledged: on a
-  // link that is slow rather than lossy, the copies of a whole window would keep it full. On a far
-  // or slow network, both wait as long as answers were measured to take.
+  // An Accept or a fetch without an answer is sent again after this long. For an Accept the time
+  // counts from when the voter has acknowledged a later heartbeat, so nothing is repeated that
+  // still waits on a slow link. A fetch waits at least twice as long as the last answer took.
   Duration retransmit_interval = milliseconds{100};
 
   // A node that starts takes no part before all its peers have connected, since one of them may
@@ -81,8 +80,10 @@ struct ReplicaOptions {
   std::size_t batch_bytes_max = 256 * 1024;
   std::size_t batch_commands_max = 4096;
 
-  // Encoded bytes of all slots in flight.
-  std::size_t window_bytes_max = 768 * 1024;
+  // The most that is under way on a link: encoded bytes of all slots in flight, or of the answers
+  // that a lagging node awaits. Below this, each window follows what its link is measured to carry.
+  // A lagging node holds up to four times as much in memory, of entries that have come early.
+  std::size_t window_bytes_max = 8 * 1024 * 1024;
 
   // Commands waiting for the window; more are refused (kOverloaded).
   std::size_t pending_bytes_max = 8 * 1024 * 1024;

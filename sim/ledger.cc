@@ -6,6 +6,7 @@
 #include "paxos/codec/archive.h"
 #include "sim/faults/read_leases.h"
 #include "sim/world/doubt_run.h"
+#include "sim/world/far_run.h"
 #include "sim/world/forked_run.h"
 #include "sim/world/hash.h"
 #include "sim/world/hung_disk_run.h"
@@ -225,6 +226,11 @@ void LedgerWorkload::Conclude() {
   if (cluster_->swarm().classes.Has(FaultClass::kCrash)) {
     detail::RunWithSplitVotes(cluster_->swarm());
     detail::RunWithLostEnd(cluster_->swarm());
+  }
+  if (cluster_->swarm().classes.Has(FaultClass::kTails)) {
+    detail::RunFarApart(cluster_->swarm());
+    detail::RunOnNarrowLinks(cluster_->swarm());
+    detail::RunWithDistantVoter(cluster_->swarm());
   }
 }
 

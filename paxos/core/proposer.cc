@@ -92,6 +92,8 @@ void Proposer::Lead(const Membership& members, Slot prefix, LogTime log_time) {
   Leading lead{.ballot = past.ballot, .first_slot = prefix.next(), .next_slot = prefix.next()};
   lead.last_recovered = past.recovered.empty() ? prefix : past.recovered.rbegin()->first;
   lead.log_time_then = log_time;
+  lead.window_bytes_limit = window_bytes_max_;
+  lead.batch_bytes_limit = batch_bytes_max_;
   const SharedEntry no_op(Entry{lead.ballot, log_time, {}});
   for (Slot slot = lead.first_slot; slot <= lead.last_recovered; ++slot) {
     const auto found = past.recovered.find(slot);
@@ -135,11 +137,19 @@ void Proposer::OpenSlots(Instant now, Slot prefix) {
     Open(now, std::move(oldest.mapped()), {});
   }
   while (lead->recovered.empty() && !queue_.empty() && HasRoom(*lead, prefix)) {
-    const bool fits = lead->window_bytes + NextBatchBytes() <= window_bytes_max_;
+    const bool fits = lead->window_bytes + NextBatchBytes() <= lead->window_bytes_limit;
     if (!fits && !lead->window.empty()) return;
-    if (NextBatchBytes() < batch_bytes_max_ && gathering_.Waits(now, queue_.size())) return;
+    if (NextBatchBytes() < lead->batch_bytes_limit && gathering_.Waits(now, queue_.size())) return;
     OpenNextBatch(now);
   }
+}
+
+void Proposer::LimitWindow(const detail::WindowLimit& limit) {
+  Leading& lead = std::get<Leading>(role_);
+  lead.window_bytes_limit = limit.bytes;
+  lead.batch_bytes_limit = limit.bytes < limit.usual_bytes
+                               ? batch_bytes_max_ * limit.bytes / limit.usual_bytes
+                               : batch_bytes_max_;
 }
 
 void Proposer::BeginIfIdle(Instant now, Slot prefix) {
@@ -167,8 +177,10 @@ void Proposer::FillUpTo(Instant now, Slot prefix, Slot end) {
     Open(now, SharedEntry(Entry{lead->ballot, StampAt(now), {}}), {});
 }
 
+// The first command gets its slot, however narrow the link is.
 std::size_t Proposer::NextBatchBytes() const {
-  return std::min(kEmptyEntryBytes + queue_bytes_, batch_bytes_max_);
+  return std::max(std::min(kEmptyEntryBytes + queue_bytes_, leading()->batch_bytes_limit),
+                  kEmptyEntryBytes + EncodedSizeBound(queue_.front().command));
 }
 
 void Proposer::OpenNextBatch(Instant now) {
@@ -178,10 +190,11 @@ void Proposer::OpenNextBatch(Instant now) {
   const std::size_t count_max = std::min(queue_.size(), batch_commands_max_);
   entry.commands.reserve(std::min(count_max, batch_bytes_max_ / (queue_bytes_ / queue_.size())));
   callers.reserve(entry.commands.capacity());
+  const std::size_t bytes_max = NextBatchBytes();
   std::size_t bytes = kEmptyEntryBytes;
   while (!queue_.empty() && callers.size() < batch_commands_max_) {
     const std::size_t more = EncodedSizeBound(queue_.front().command);
-    if (bytes + more > batch_bytes_max_) break;
+    if (bytes + more > bytes_max) break;
     bytes += more;
     queue_bytes_ -= more;
     callers.push_back(queue_.front().id);
@@ -196,9 +209,10 @@ void Proposer::Open(Instant now, SharedEntry entry, std::vector<ProposalId> call
   Leading& lead = std::get<Leading>(role_);
   const Slot slot = lead.next_slot;
   sendings_.push_back(Sending{NodeId{}, slot, entry});
+  const std::size_t ahead = lead.window_bytes;
   lead.window_bytes += EncodedSizeBound(*entry);
-  const bool is_new =
-      lead.window.emplace(slot, InFlight{std::move(entry), {}, now, 0, std::move(callers)}).second;
+  InFlight flight{std::move(entry), {}, now, 0, std::move(callers), ahead};
+  const bool is_new = lead.window.emplace(slot, std::move(flight)).second;
   PAXOS_CHECK("P2", is_new, slot, lead.ballot);
   ++lead.next_slot;
 }
@@ -235,46 +249,39 @@ std::vector<SlotCallers> Proposer::Finish(Slot prefix) {
   return finished;
 }
 
-void Proposer::Retransmit(const Configurations& configurations, Instant now,
-                          Duration time_for_votes) {
-  auto* lead = std::get_if<Leading>(&role_);
-  if (lead == nullptr) return;
-  for (auto& [slot, flight] : lead->window) {
-    if (now - std::max(flight.sent, flight.repeated) < std::max(retransmit_first_, time_for_votes))
-      continue;
-    const bool is_due = now - flight.sent >= RetransmitWait(flight);
-    if (!is_due && flight.drained.Count() == 0) continue;
+// An Accept may have left in the same turn as the heartbeat, and after it.
+bool Proposer::OnLinkDrained(const Configurations& configurations, Instant now,
+                             const detail::DrainedLink& link) {
+  bool is_awaited = false;
+  for (auto& [slot, flight] : std::get<Leading>(role_).window) {
+    if (flight.sent >= link.heartbeat_sent) break;
     const Membership& members = configurations.VotersOf(slot);
+    if (!members.Lists(link.voter) || flight.votes.Has(link.voter)) continue;
     if (flight.votes.IsQuorum(members)) continue;
-    (is_due ? flight.sent : flight.repeated) = now;
-    if (is_due) ++flight.resent;
-    const Votes drained = std::exchange(flight.drained, {});
-    for (const NodeId voter : members.voters()) {
-      if (!flight.votes.Has(voter) && (is_due || drained.Has(voter)))
-        sendings_.push_back(Sending{voter, slot, flight.entry});
+    is_awaited = true;
+    auto& vote = flight.missing.emplace(link.voter, detail::MissingVote{flight.sent}).first->second;
+    const Duration wait = slot <= link.reach ? retransmit_first_ : retransmit_last_;
+    if (vote.sent < link.heartbeat_sent) vote.due = std::min(vote.due, now + wait);
+  }
+  return is_awaited;
+}
+
+void Proposer::RepeatDueAccepts(const Configurations& configurations, Instant now) {
+  for (auto& [slot, flight] : std::get<Leading>(role_).window) {
+    if (flight.votes.IsQuorum(configurations.VotersOf(slot))) continue;
+    for (auto& [voter, vote] : flight.missing) {
+      if (now < vote.due || flight.votes.Has(voter)) continue;
+      vote = {.sent = now};
+      sendings_.push_back(Sending{voter, slot, flight.entry});
     }
   }
 }
 
-void Proposer::OnLinkDrained(const Configurations& configurations, NodeId voter, Instant sent,
-                             Slot reach) {
-  for (auto& [slot, flight] : std::get<Leading>(role_).window) {
-    const bool has_passed = slot <= reach && std::max(flight.sent, flight.repeated) <= sent;
-    if (has_passed && !flight.votes.Has(voter))
-      flight.drained.Add(configurations.VotersOf(slot), voter);
-  }
-}
-
-Duration Proposer::RetransmitWait(const InFlight& flight) const {
-  Duration wait = retransmit_first_;
-  for (std::uint32_t i = 0; i < flight.resent && wait < retransmit_last_; ++i) wait *= 2;
-  return wait;
-}
-
 void Proposer::SendAgainTo(const Configurations& configurations, NodeId voter) {
-  const Leading* lead = leading();
+  auto* lead = std::get_if<Leading>(&role_);
   if (lead == nullptr || voter == self_) return;
-  for (const auto& [slot, flight] : lead->window) {
+  for (auto& [slot, flight] : lead->window) {
+    flight.missing.erase(voter);
     const Membership& members = configurations.VotersOf(slot);
     if (!members.Lists(voter)) continue;
     const bool is_done = flight.votes.IsQuorum(members) || flight.votes.Has(voter);

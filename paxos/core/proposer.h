@@ -55,15 +55,41 @@ struct Unprepared {
   friend bool operator==(const Unprepared&, const Unprepared&) = default;
 };
 
+namespace detail {
+
+// What has become of the Accept for one voter, whose vote is missing.
+struct MissingVote {
+  Instant sent{};        // when the Accept last left for this voter
+  Instant due = kNever;  // when to send it again; kNever while it may still be on its way
+  friend bool operator==(const MissingVote&, const MissingVote&) = default;
+  friend PAXOS_SERIALIZE(MissingVote, sent, due);
+};
+
+// A voter has answered a heartbeat, so whatever left for it before that heartbeat has arrived, or
+// is lost.
+struct DrainedLink {
+  NodeId voter{};
+  Instant heartbeat_sent{};
+  Slot reach{};  // the voter takes Accepts up to here
+};
+
+// How much may be in flight, by what the links carry, and how much would be on a near and wide one.
+struct WindowLimit {
+  std::size_t bytes = 0;
+  std::size_t usual_bytes = 0;
+};
+
+}  // namespace detail
+
 // A slot proposed and not yet below the chosen prefix.
 struct InFlight {
   SharedEntry entry{};
   Votes votes{};
-  Instant sent{};                     // last time its Accept left
-  std::uint32_t resent = 0;           // how often it left again
+  Instant sent{};                     // when its Accept left for all
+  std::uint32_t resent = 0;           // how often Retransmit has repeated it
   std::vector<ProposalId> callers{};  // one per command; none for recovered entries and no-ops
-  Votes drained{};                    // who has answered a heartbeat that left after it,
-  Instant repeated{};                 // and when it last left for these alone
+  std::size_t bytes_ahead = 0;        // that were in flight when it was proposed
+  std::map<NodeId, detail::MissingVote> missing{};
   friend bool operator==(const InFlight&, const InFlight&) = default;
 };
 
@@ -78,6 +104,8 @@ struct Leading {
   LogTime log_time_then{};  // [T1] what stamps count from; they stand still until `since` is set:
   std::optional<Instant> since{};  // when an own entry had become part of the chosen prefix
   std::optional<Unprepared> unprepared{};
+  std::size_t window_bytes_limit = 0;  // see LimitWindow
+  std::size_t batch_bytes_limit = 0;
   friend bool operator==(const Leading&, const Leading&) = default;
 };
 
@@ -152,6 +180,9 @@ class Proposer {
   // Proposes in free slots: first what was recovered, then what is queued, as far as the window
   // allows [M1]. Each slot once per ballot [P2].
   void OpenSlots(Instant now, Slot prefix);
+  // Internal, and only while leading. Commands get slots only within this limit. Batches shrink
+  // with a window that is smaller than usual.
+  void LimitWindow(const detail::WindowLimit& limit);
   // When queued commands stop waiting for more, or have stopped; kNever if they do not wait.
   [[nodiscard]] Instant gathering_end() const { return gathering_.end(); }
 
@@ -175,12 +206,12 @@ class Proposer {
   // The chosen prefix moved up: the slots below leave the window.
   std::vector<SlotCallers> Finish(Slot prefix);
 
-  // Sends Accepts again that lack a quorum for a while, to who has not answered. None is
-  // repeated within `time_for_votes`.
-  void Retransmit(const Configurations& configurations, Instant now, Duration time_for_votes = {});
-  // `voter` has answered a heartbeat that left at `sent`, and takes Accepts up to `reach`. Earlier
-  // ones that it has not voted on no longer fill the link, so it gets them without back-off.
-  void OnLinkDrained(const Configurations& configurations, NodeId voter, Instant sent, Slot reach);
+  // Internal, and only while leading. Only this makes an Accept due again on a link that stays up.
+  // Returns true if a slot waits for a vote that should have come, or will in a moment.
+  bool OnLinkDrained(const Configurations& configurations, Instant now,
+                     const detail::DrainedLink& link);
+  // Internal, and only while leading. Sends the Accepts again that are due and lack a quorum.
+  void RepeatDueAccepts(const Configurations& configurations, Instant now);
   // The link to `voter` is new: what was sent to it before may be lost.
   void SendAgainTo(const Configurations& configurations, NodeId voter);
 
@@ -210,7 +241,9 @@ class Proposer {
   // Encoded bytes that wait or are in flight.
   [[nodiscard]] std::size_t bytes_held() const;
 
-  // ---- for programs of earlier releases, in compat/fixed_members.cc
+  // ---- for programs of earlier releases, in compat/
+  // Sends Accepts again that lack a quorum for a while, to who has not answered.
+  void Retransmit(const Configurations& configurations, Instant now);
   void OnPromise(NodeId from, const Promise& promise);
   [[nodiscard]] bool HasPromiseQuorum() const;
   void Lead(Slot prefix, LogTime log_time);
@@ -233,7 +266,6 @@ class Proposer {
   [[nodiscard]] bool HasRoom(const Leading& leading, Slot prefix) const;
   [[nodiscard]] std::size_t NextBatchBytes() const;
   void OpenNextBatch(Instant now);
-  [[nodiscard]] Duration RetransmitWait(const InFlight& flight) const;
 
   Membership founders_;  // only for compat/fixed_members.cc: no decision of a replica rests on it
   NodeId self_;
@@ -243,8 +275,8 @@ class Proposer {
   std::size_t window_bytes_max_;
   std::size_t pending_bytes_max_;
   std::size_t pending_commands_max_;
-  Duration retransmit_first_;  // how long to wait for the answer to an Accept: twice as long each
-  Duration retransmit_last_;   // time, until this is reached
+  Duration retransmit_first_;  // how long to wait for the vote on an Accept that has arrived,
+  Duration retransmit_last_;   // and on one that the voter may be unable to take
 
   Ballot ballot_used_;
   std::variant<Idle, Preparing, Leading> role_;
@@ -258,9 +290,10 @@ PAXOS_SERIALIZE(Idle);
 PAXOS_SERIALIZE(KnownChosen, prefix, forgotten);
 PAXOS_SERIALIZE(Preparing, ballot, promises, recovered, known_chosen);
 PAXOS_SERIALIZE(Unprepared, from, promises, asked, tries);
-PAXOS_SERIALIZE(InFlight, entry, votes, sent, resent, callers, drained, repeated);
+PAXOS_SERIALIZE(InFlight, entry, votes, sent, resent, callers, bytes_ahead, missing);
 PAXOS_SERIALIZE(Leading, ballot, first_slot, last_recovered, next_slot, recovered, window,
-                window_bytes, log_time_then, since, unprepared);
+                window_bytes, log_time_then, since, unprepared, window_bytes_limit,
+                batch_bytes_limit);
 PAXOS_SERIALIZE(Queued, id, command);
 PAXOS_SERIALIZE(SlotCallers, slot, callers);
 

@@ -36,6 +36,9 @@ class CatchUp {
   void WaitFor(NodeId peer);
 
   [[nodiscard]] NodeId at() const { return at_; }
+  [[nodiscard]] Slot target() const { return target_; }
+  // NextFetch has asked for the slot after `prefix` before.
+  [[nodiscard]] bool HasAskedAfter(Slot prefix) const { return asked_from_ == prefix.next(); }
   [[nodiscard]] bool IsBehind(Slot prefix) const { return target_ > prefix; }
   // When to try again, if the answer does not come.
   [[nodiscard]] Instant next_retry(Slot prefix, Duration interval) const {

@@ -17,6 +17,8 @@ class FetchPace {
     first_asked_ = std::min(first_asked_, now);
     last_sign_ = now;
   }
+  // After OnAsked: that request has left ahead of its turn, at `asked`.
+  void OnAwaited(Instant asked) { first_asked_ = asked; }
   // Nobody can tell which sending is answered, so the time counts from the first one. After a loss
   // or an outage that is too much, so it counts only as far as a slow link would explain it.
   void OnAnswer(Instant now, std::uint64_t bytes, const ReplicaOptions& options) {

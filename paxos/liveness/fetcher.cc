@@ -1,14 +1,24 @@
 #include "paxos/liveness/fetcher.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
+#include "paxos/liveness/window_bounds.h"
 #include "paxos/members/read_replicas.h"
 
 namespace paxos::detail {
+namespace {
+
+bool HasEnoughToDo(const ReplicaView& view, const Outbox& outbox) {
+  return outbox.disk().IsFarBehind() || view.machine.HasEnoughWork(view.options);
+}
+
+}  // namespace
 
 void Fetcher::Stop() {
   catch_up_ = CatchUp{};
+  slots_ = {};
   pace_ = {};
   pull_ = SnapshotPull{};
 }
@@ -34,28 +44,64 @@ void Fetcher::WantOnly(Slot target, NodeId source) {
 }
 
 void Fetcher::Fetch(const ReplicaView& view, Outbox& outbox) {
-  if (!IsPulling() && !WantsSlotsAbove(view.reached())) return pace_.OnCaughtUp(view.options);
-  if (view.now < pace_.held_until()) return;
+  if (!IsPulling()) parts_.reset();
+  if (!IsPulling() && !WantsSlotsAbove(view.reached())) {
+    if (slots_.peer() != NodeId{}) slots_.ForgetPeer();
+    return pace_.OnCaughtUp(view.options);
+  }
+  if (IsPulling()) StoreHeldPart(view, outbox);
+  if (view.now >= pace_.held_until()) AskForFirst(view, outbox);
+  AskAhead(view, outbox);
+}
+
+void Fetcher::AskForFirst(const ReplicaView& view, Outbox& outbox) {
   if (pull_.IsActive()) {
     PullSnapshot(view, outbox);
     const bool looks_elsewhere = pull_.IsStalled() || view.proposer.preparing() != nullptr;
     if (!looks_elsewhere || catch_up_.at() == pull_.at()) return;
   }
   if (!catch_up_.IsBehind(view.reached()) || catch_up_.at() == view.self()) return;
-  if (outbox.disk().IsFarBehind()) return;
-  if (view.machine.HasEnoughWork(view.options)) return;
+  const Slot first = view.reached().next();
+  if (HasEnoughToDo(view, outbox) || early().FirstMissingFrom(first) != first) return;
+  const bool is_repeated = catch_up_.HasAskedAfter(view.reached());
   const auto fetch =
       catch_up_.NextFetch(view.now, view.reached(), view.options.retransmit_interval);
   const NodeId whom = fetch ? WhomToFetchFrom(view) : NodeId{};
   if (whom == NodeId{}) return;
   pace_.OnAsked(view.now);
-  if (view.learner.loss() != Learner::Loss::kState) return outbox.Send(whom, *fetch);
-  outbox.Send(whom, WishFor(view.BehindDelivered()));
+  if (view.learner.loss() == Learner::Loss::kState)
+    return outbox.Send(whom, WishFor(view.BehindDelivered()));
+  // Nobody knows how far these gaps go: the own log may go on, or the peer's may end.
+  if (view.learner.IsHealing() || WantsAll()) return outbox.Send(whom, *fetch);
+  if (is_repeated) slots_.Restart();
+  if (const auto since = slots_.AwaitedSince(first)) return pace_.OnAwaited(*since);
+  outbox.Send(slots_.IsDeep() ? slots_.peer() : whom, slots_.AskFirst(view, *fetch));
+}
+
+void Fetcher::AskAhead(const ReplicaView& view, Outbox& outbox) {
+  if (outbox.disk().IsFarBehind()) return;
+  if (IsPulling()) {
+    const WindowBounds bounds = BoundsOfParts(view.options);
+    while (const auto offset = parts_->AskAhead(bounds, view.now, pull_.wanted()))
+      outbox.Send(pull_.at(), FetchSnapshot{pull_.wanted(), *offset});
+    return;
+  }
+  if (HasEnoughToDo(view, outbox) || WantsAll()) return;
+  while (const auto fetch = slots_.AskAhead(view, catch_up_.target()))
+    outbox.Send(slots_.peer(), *fetch);
+}
+
+// A snapshot's naming must be the last record of its batch.
+std::vector<ChosenEntry> Fetcher::TakeEarlyEntries(const ReplicaView& view, const Outbox& outbox) {
+  slots_.early().DropUpTo(view.prefix());
+  if (HasEnoughToDo(view, outbox) || outbox.output().snapshots.name) return {};
+  return early().After(view.prefix(), view.options.fetch_bytes_max);
 }
 
 // A node without a state asks for no slots, so the refusal is for an earlier incarnation.
 void Fetcher::OnRefused(const ReplicaView& view, NodeId peer) {
   pace_.OnSettled();
+  if (peer == slots_.peer()) slots_.Restart();
   if (WantsSlotsAbove(view.reached()) && view.learner.loss() != Learner::Loss::kState)
     catch_up_.OnRefused(peer);
 }
@@ -72,6 +118,15 @@ NodeId Fetcher::WhomToFetchFrom(const ReplicaView& view) const {
   return catch_up_.Whom(nodes, view.self());
 }
 
+void Fetcher::StoreHeldPart(const ReplicaView& view, Outbox& outbox) {
+  const std::optional<std::uint64_t> offset = pull_.next_offset();
+  if (!offset || pull_.wanted().mark <= view.reached()) return;
+  std::optional<std::string> bytes = parts_->Take(*offset);
+  if (!bytes) return;
+  SnapshotPart part{pull_.wanted(), *offset, *std::move(bytes)};
+  if (pull_.Takes(part)) Store(outbox, std::move(part));
+}
+
 void Fetcher::PullSnapshot(const ReplicaView& view, Outbox& outbox) {
   if (pull_.wanted().mark <= view.reached()) {  // the log was faster
     pull_ = SnapshotPull{};
@@ -81,6 +136,9 @@ void Fetcher::PullSnapshot(const ReplicaView& view, Outbox& outbox) {
   const auto fetch = pull_.NextFetch(view.now, view.options.retransmit_interval);
   if (!fetch) return;
   pace_.OnAsked(view.now);
+  const auto since = parts_->AwaitedSince(fetch->offset);
+  if (since && !pull_.IsRepeating()) return pace_.OnAwaited(*since);
+  parts_->OnAskedFirst(view.now, fetch->offset);
   outbox.Send(pull_.at(), *fetch);
 }
 
@@ -101,18 +159,25 @@ Instant Fetcher::next_retry(const ReplicaView& view) const {
 void Fetcher::On(const ReplicaView& view, Outbox& outbox, NodeId from,
                  const SnapshotOffer& message) {
   const SnapshotInfo& offered = message.snapshot;
-  if (!IsPulling(offered)) pace_.OnSettled();
+  if (!IsPulling() || (from == pull_.at() && !IsPulling(offered)))
+    pace_.OnAnswer(view.now, 0, view.options);
+  if (from == slots_.peer()) slots_.Restart();
   if (offered.mark == Slot{}) {  // it has none, and is writing one
     if (pull_.at() == from) pull_ = SnapshotPull{};
     return catch_up_.WaitFor(from);
   }
   if (view.IsLeading() || offered.mark <= view.reached() || view.now < next_pull_) return;
-  if (pull_.OnOffer(offered, from)) Store(outbox, SnapshotPart{offered, 0, {}});
+  if (!pull_.OnOffer(offered, from)) return;
+  parts_ = PartsAhead{};
+  Store(outbox, SnapshotPart{offered, 0, {}});
 }
 
 void Fetcher::On(const ReplicaView& view, Outbox& outbox, const SnapshotPart& message) {
   if (message.bytes.empty()) return;
+  const bool is_awaited = IsPulling() && IsPulling(message.snapshot) &&
+                          parts_->OnPart(BoundsOfParts(view.options), view.now, message);
   const bool is_taken = pull_.Takes(message);
+  if (is_awaited && !is_taken) return parts_->Hold(message);
   if (!is_taken && IsPulling()) return pace_.OnCopy(view.now);
   pace_.OnAnswer(view.now, message.bytes.size(), view.options);  // also if the pull has given up
   if (is_taken) Store(outbox, message);
@@ -124,18 +189,30 @@ void Fetcher::Wish(const ReplicaView& view, Outbox& outbox, NodeId to, const Fet
   outbox.Send(to, wish);
 }
 
-void Fetcher::OnEntries(const ReplicaView& view, std::span<const ChosenEntry> entries) {
-  if (entries.empty() || entries.back().slot <= view.reached()) return pace_.OnCopy(view.now);
-  std::uint64_t bytes = 0;
-  for (const ChosenEntry& each : entries) bytes += EncodedSizeBound(*each.entry);
-  pace_.OnAnswer(view.now, bytes, view.options);
+bool Fetcher::OnEntries(const ReplicaView& view, NodeId from,
+                        std::span<const ChosenEntry> entries) {
+  if (entries.empty() || entries.back().slot <= view.reached()) {
+    pace_.OnCopy(view.now);
+    return false;
+  }
+  const bool is_first = entries.front().slot <= view.reached().next();
+  if (is_first) {
+    std::uint64_t bytes = 0;
+    for (const ChosenEntry& each : entries) bytes += EncodedSizeBound(*each.entry);
+    pace_.OnAnswer(view.now, bytes, view.options);
+  }
+  if (view.learner.IsHealing() || !WantsSlotsAbove(view.prefix())) return true;
+  if (!slots_.OnRange(view, from, entries, catch_up_.target())) return true;
+  if (is_first) OnDelivered(from);
+  return false;
 }
 
-void Fetcher::Store(Outbox& outbox, const SnapshotPart& part) {
+void Fetcher::Store(Outbox& outbox, SnapshotPart part) {
+  parts_->OnStoring(part);
   const bool may_be_last =
       part.bytes.empty() || part.offset + part.bytes.size() >= part.snapshot.bytes;
   if (may_be_last) completing_ = part.snapshot.mark;
-  outbox.snapshots().store.push_back(part);
+  outbox.snapshots().store.push_back(std::move(part));
 }
 
 void Fetcher::OnStored(const SnapshotInfo& snapshot, std::uint64_t bytes) {

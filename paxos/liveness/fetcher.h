@@ -3,13 +3,17 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <span>
+#include <vector>
 
 #include "paxos/core/outbox.h"
 #include "paxos/core/replica_view.h"
 #include "paxos/liveness/catch_up.h"
 #include "paxos/liveness/fetch_pace.h"
+#include "paxos/liveness/slots_ahead.h"
+#include "paxos/snapshots/parts_ahead.h"
 #include "paxos/snapshots/snapshot_pull.h"
 
 namespace paxos::detail {
@@ -45,14 +49,27 @@ class Fetcher {
   // Answers an offer that is too old. Offers may come in bursts, and an old release answers a wish
   // with the same offer, so wishes are paced.
   void Wish(const ReplicaView& view, Outbox& outbox, NodeId to, const FetchSnapshot& wish);
-  // Before the replica learns them.
-  void OnEntries(const ReplicaView& view, std::span<const ChosenEntry> entries);
+  // Returns true if the replica is to learn the entries now, and not from TakeEarlyEntries.
+  bool OnEntries(const ReplicaView& view, NodeId from, std::span<const ChosenEntry> entries);
+  // After the replica has handled an Accept. A node that lags keeps its entry.
+  void OnAccept(const ReplicaView& view, const Accept& accept) {
+    if (WantsSlotsAbove(view.prefix())) slots_.OnAccept(view, accept);
+  }
+  // The leader of `ballot` knows of more chosen slots than this node.
+  void OnMark(const Ballot& ballot, Slot mark) { slots_.early().OnMark(ballot, mark); }
+  // Chosen entries that came early and follow the prefix by now, as many as one answer would bring.
+  // None while the disk or the state machine has enough to do.
+  std::vector<ChosenEntry> TakeEarlyEntries(const ReplicaView& view, const Outbox& outbox);
+  [[nodiscard]] const EarlyEntries& early() const { return slots_.early(); }
+  // [C3] They may be of another log.
+  void DropEarlyEntries() { slots_.early() = {}; }
   // `peer` has sent slots that were missing.
   void OnDelivered(NodeId peer) { catch_up_.StayWith(peer); }
   // `peer` has sent an empty ChosenRange.
   void OnRefused(const ReplicaView& view, NodeId peer);
   void OnLinkDown(NodeId peer) {
     if (peer == (IsPulling() ? pull_.at() : catch_up_.at())) pace_ = {};
+    if (peer == slots_.peer()) slots_.ForgetPeer();
     pull_.OnLinkDown(peer);
   }
 
@@ -80,17 +97,23 @@ class Fetcher {
   friend void serialize(Archive& ar, Fetcher& f, unsigned /*version*/) {
     ar& Named("catch_up", f.catch_up_) & Named("pull", f.pull_) & Named("next_pull", f.next_pull_) &
         Named("completing", f.completing_) & Named("heard", f.heard_) & Named("pace", f.pace_) &
-        Named("next_wish", f.next_wish_);
+        Named("next_wish", f.next_wish_) & Named("slots_ahead", f.slots_) &
+        Named("parts_ahead", f.parts_);
   }
 
  private:
-  void Store(Outbox& outbox, const SnapshotPart& part);
+  void Store(Outbox& outbox, SnapshotPart part);
+  void AskForFirst(const ReplicaView& view, Outbox& outbox);
+  void AskAhead(const ReplicaView& view, Outbox& outbox);
+  void StoreHeldPart(const ReplicaView& view, Outbox& outbox);
   void PullSnapshot(const ReplicaView& view, Outbox& outbox);
   [[nodiscard]] bool WantsAll() const { return WantsSlotsAbove(kBeyondAnyLog.prev()); }
   [[nodiscard]] NodeId WhomToFetchFrom(const ReplicaView& view) const;
 
   CatchUp catch_up_;
+  SlotsAhead slots_;
   SnapshotPull pull_;
+  std::optional<PartsAhead> parts_;  // during a pull, and until the end of its last turn
   FetchPace pace_;
   Instant next_pull_{};  // after one that failed
   Instant next_wish_{};

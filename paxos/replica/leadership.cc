@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "paxos/liveness/window_bounds.h"
+
 namespace paxos::detail {
 
 void Leadership::Beat(const ReplicaView& view, Outbox& outbox,
@@ -38,9 +40,8 @@ void Leadership::OnAck(const ReplicaView& view, Outbox& outbox, NodeId from,
     overworked.insert(from);
   // During a rest, a round for reads may have left long after the heartbeat that it counts as.
   if (view.election.pings().empty() || heartbeats.IsTimed(message.round)) {
-    const Duration round_trip = then ? view.now - heartbeats.WhenSent(message.round) : Duration{};
-    if (const Duration time = round_trip * 3 / 2; time > view.options.retransmit_interval)
-      far[from] = std::min(time, view.options.election_timeout_max);
+    if (!then || view.now - heartbeats.WhenSent(message.round) > view.options.heartbeat_interval)
+      far.insert(from);
     else
       far.erase(from);
   }
@@ -66,17 +67,21 @@ void Leadership::OnPings(const ReplicaView& view, NodeId peer) {
   if (!MayRest(view)) heartbeats.EndRest(view.now);
 }
 
-Duration Leadership::TimeForVotes(const ReplicaView& view) const {
-  std::set<Duration> times{Duration{}};
-  for (const auto& [node, time] : far) times.insert(time);
-  for (const Duration time : times) {
-    const auto is_in_time = [&](NodeId node) {
-      if (far.contains(node)) return far.at(node) <= time;
-      return node == view.self() || followers.IsReady(view.now, node);
-    };
-    if (view.voters().HasQuorum(is_in_time)) return time;
-  }
-  return {};
+// Votes also wait for disks, and heartbeats do not. If only the votes are late, the links have no
+// queue, and a smaller window would just get less done with each slow sync.
+void Leadership::OnChosen(const ReplicaView& view, Slot slot) {
+  const WindowBounds bounds = BoundsOfAccepts(view.options);
+  const InFlight& flight = view.proposer.leading()->window.at(slot);
+  const Duration time = view.now - flight.sent;
+  if (flight.bytes_ahead <= bounds.bytes_min()) accept_window.OnRoundTrip(bounds, time);
+  if (accept_window.IsLate(bounds, time) && HasNearQuorum(view)) return;
+  accept_window.OnAnswer(bounds, flight.bytes_ahead + EncodedSizeBound(*flight.entry), time);
+}
+
+bool Leadership::HasNearQuorum(const ReplicaView& view) const {
+  return view.voters().HasQuorum([&](NodeId node) {
+    return node == view.self() || (!far.contains(node) && followers.IsReady(view.now, node));
+  });
 }
 
 // Followers vote faster than they apply. Without this, a quick leader would leave all its possible

@@ -10,6 +10,7 @@
 #include "paxos/core/outbox.h"
 #include "paxos/core/replica_view.h"
 #include "paxos/liveness/heartbeats.h"
+#include "paxos/liveness/link_window.h"
 #include "paxos/members/followers.h"
 #include "paxos/members/handover.h"
 #include "paxos/members/reconfiguration.h"
@@ -35,8 +36,10 @@ struct Leadership {
   void OnPings(const ReplicaView& view, NodeId peer);
   // The state machines lag too far for another such command (liveness/own_machine.h).
   [[nodiscard]] bool PushesBack(const ReplicaView& view, Urgency urgency) const;
-  // How long the votes of a quorum may take, by the round trips of heartbeats; 0 on a near network.
-  [[nodiscard]] Duration TimeForVotes(const ReplicaView& view) const;
+  // A quorum has just accepted `slot`, which measures the links for `accept_window`.
+  void OnChosen(const ReplicaView& view, Slot slot);
+  // A quorum answers heartbeats promptly.
+  [[nodiscard]] bool HasNearQuorum(const ReplicaView& view) const;
 
   // Replica adds the followers where they matter.
   friend bool operator==(const Leadership&, const Leadership&) = default;
@@ -46,7 +49,7 @@ struct Leadership {
         Named("reconfiguration", l.reconfiguration) & Named("succession", l.succession) &
         Named("waiting_raise", l.waiting_raise) & Named("wants_comparison", l.wants_comparison) &
         Named("last_comparison", l.last_comparison) & Named("overworked", l.overworked) &
-        Named("far", l.far);
+        Named("far", l.far) & Named("accept_window", l.accept_window);
   }
 
   Heartbeats heartbeats;
@@ -61,8 +64,10 @@ struct Leadership {
   Slot last_comparison;
   // Followers whose last ack has asked for no more work.
   std::set<NodeId> overworked;
-  // Followers that need longer than the retransmit interval for an answer, and how long.
-  std::map<NodeId, Duration> far;
+  // Followers whose last ack took longer than a heartbeat interval.
+  std::set<NodeId> far;
+  // Of the links to the quickest quorum.
+  LinkWindow accept_window;
 };
 
 }  // namespace paxos::detail

@@ -7,6 +7,7 @@
 
 #include "paxos/check.h"
 #include "paxos/health.h"
+#include "paxos/liveness/window_bounds.h"
 #include "paxos/members/read_replicas.h"
 
 namespace paxos {
@@ -115,6 +116,7 @@ void Replica::Receive(Instant now, const Envelope& envelope) {
 }
 
 Output Replica::TakeOutput() {
+  if (!fetcher_.early().empty()) LearnEarlyEntries();
   if (doubt_) EndDoubtIfCaughtUp();
   if (IsLeading()) {
     OpenSlots();
@@ -152,6 +154,9 @@ void Replica::RefuseProposal(ProposalId id, Refusal why) {
 }
 
 void Replica::OpenSlots() {
+  const detail::WindowBounds bounds = detail::BoundsOfAccepts(options_);
+  proposer_.LimitWindow(
+      {.bytes = leadership_->accept_window.bytes(bounds), .usual_bytes = bounds.usual_bytes});
   if (const auto nodes = std::exchange(leadership_->waiting_raise, std::nullopt))
     RaiseIfUnderstoodBy(*nodes);
   if (auto id = DueInstanceEntry(view()); id && !handover_.IsUnderWay())
@@ -187,9 +192,11 @@ void Replica::On(NodeId from, const Accept& message) {
   if (is_refused) return;
   YieldTo(message.ballot);
   OnLeaderHeard(from);
-  if (!IsLongToApply(message.chosen_prefix))
-    return OnMark(message.ballot, message.chosen_prefix, from);
-  postponed_mark_.emplace(message.ballot, message.chosen_prefix);
+  if (IsLongToApply(message.chosen_prefix))
+    postponed_mark_.emplace(message.ballot, message.chosen_prefix);
+  else
+    OnMark(message.ballot, message.chosen_prefix, from);
+  fetcher_.OnAccept(view(), message);
 }
 
 // A vote repeated while the disk stands still would only wait behind the first one, and the next
@@ -212,8 +219,10 @@ void Replica::On(NodeId from, const Accepted& message) {
   if (IsLeading() && proposer_.ballot() == message.ballot)
     leadership_->reconfiguration.OnVote(from, message.slot);           // [M3]
   const Membership& voters = configurations().VotersOf(message.slot);  // [M1]
-  if (const auto chosen = proposer_.OnAccepted(voters, from, message))
-    Learn(chosen->slot, chosen->entry);
+  const auto chosen = proposer_.OnAccepted(voters, from, message);
+  if (!chosen) return;
+  leadership_->OnChosen(view(), chosen->slot);
+  Learn(chosen->slot, chosen->entry);
 }
 
 // ---- learning -------------------------------------------------------------------------------
@@ -252,12 +261,18 @@ void Replica::Learn(Slot slot, const SharedEntry& entry) {
 // [C1] A mark speaks of the leader's own ballot: only what was accepted in that ballot is known to
 // be what was chosen. The rest is fetched.
 void Replica::OnMark(const Ballot& ballot, Slot mark, NodeId leader) {
+  LearnOwnVotes(ballot, mark);
+  if (learner_.prefix() >= mark) return;
+  fetcher_.Want(mark, leader);
+  if (!fetcher_.early().empty()) fetcher_.OnMark(ballot, mark);
+}
+
+void Replica::LearnOwnVotes(const Ballot& ballot, Slot mark) {
   while (learner_.prefix() < mark && !is_removed()) {
     const AcceptedEntry* accepted = acceptor_.Find(learner_.prefix().next());
     if (accepted == nullptr || accepted->ballot != ballot) break;
     Learn(accepted->slot, SharedEntry(accepted->entry));
   }
-  if (learner_.prefix() < mark) fetcher_.Want(mark, leader);
 }
 
 // Applying a large entry first would delay this node's vote for the next slot.
@@ -276,21 +291,37 @@ void Replica::TakePostponedMark() {
 }
 
 void Replica::OnFetched(NodeId from, std::span<const ChosenEntry> entries) {
-  fetcher_.OnEntries(view(), entries);
+  if (!fetcher_.OnEntries(view(), from, entries)) return;
   if (IsHealing()) {
     const Slot reached = learner_.reached();
     OnStoredEntries(entries);
     if (learner_.reached() > reached) fetcher_.OnDelivered(from);
     return;
   }
+  if (!LearnFetched(entries)) return;
+  fetcher_.OnDelivered(from);
+  ResumeCampaign();
+}
+
+// [C1] A leader has none: it drops them when it begins to lead, and keeps no more.
+void Replica::LearnEarlyEntries() {
+  PAXOS_CHECK("C1", !IsLeading(), fetcher_.early().mark());
+  if (!LearnFetched(fetcher_.TakeEarlyEntries(view(), outbox_))) return;
+  LearnOwnVotes(Ballot(fetcher_.early().ballot()), fetcher_.early().mark());
+  ResumeCampaign();
+}
+
+bool Replica::LearnFetched(std::span<const ChosenEntry> entries) {
   const Slot before = learner_.prefix();
   for (const ChosenEntry& chosen : entries) {
     if (chosen.slot != learner_.prefix().next()) continue;
     if (IsLeading()) StepDown();  // [C1] another ballot chose above where this one began
     Learn(chosen.slot, chosen.entry);
   }
-  if (learner_.prefix() == before) return;
-  fetcher_.OnDelivered(from);
+  return learner_.prefix() != before;
+}
+
+void Replica::ResumeCampaign() {
   if (proposer_.preparing() != nullptr) election_.Rearm(now_);
   LeadIfReady();
 }
@@ -488,7 +519,7 @@ void Replica::OnHeartbeatDue() {
   leader.Beat(view(), outbox_, peers_.heard_durable());
   proposer_.BeginIfIdle(now_, learner_.prefix());
   RaiseIfUnderstoodBy(AwaitedMembers());  // [M2]
-  proposer_.Retransmit(configurations(), now_, leader.TimeForVotes(view()));
+  proposer_.RepeatDueAccepts(configurations(), now_);
   handover_.TellAgain();
   if (view().level() < kMembersLevel) return;
   if (proposer_.IsPromiseOverdue(now_)) AskForPromises();
@@ -537,8 +568,8 @@ void Replica::OnAck(NodeId from, const HeartbeatAck& ack, std::optional<Duration
   // [L1] Releases up to 0.3 grant to any newer program, also if that has leases off.
   if (lease && options_.read_lease > Duration{}) leadership_->reads.OnGrant(from, sent, *lease);
   election_.OnAck(sent, from);
-  proposer_.OnLinkDrained(configurations(), from, sent,
-                          ack.chosen_prefix + std::uint64_t{2} * options_.alpha);
+  const Slot reach = ack.chosen_prefix + std::uint64_t{2} * options_.alpha;
+  if (proposer_.OnLinkDrained(configurations(), now_, {from, sent, reach})) EndRest();
   leadership_->OnAck(view(), outbox_, from, ack);
 }
 
@@ -936,8 +967,9 @@ void Replica::On(NodeId from, const ReplyCheck& message) {
     log_checks_.On(view(), from, message.log);
     if (const auto own = log_.SavedAt(message.log.state.slot))
       log_checks_.JudgeOwnState(view(), *own);
-    if (log_checks_.HasForkedFrom(from)) election_.OnLinkDown(now_, from);
-    return;
+    if (!log_checks_.HasForkedFrom(from)) return;
+    fetcher_.DropEarlyEntries();
+    return election_.OnLinkDown(now_, from);
   }
   reply_checks_.OnCheck(from, message);
   if (!reply_checks_.DiffersAt(message.index)) return;

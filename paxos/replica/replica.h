@@ -240,7 +240,12 @@ class Replica {
     return postponed_mark_ && outbox_.IsAllDurable();
   }
   void TakePostponedMark();
+  void LearnOwnVotes(const Ballot& ballot, Slot mark);
   void OnFetched(NodeId from, std::span<const ChosenEntry> entries);
+  void LearnEarlyEntries();
+  // Returns whether the prefix has grown.
+  bool LearnFetched(std::span<const ChosenEntry> entries);
+  void ResumeCampaign();
 
   // ---- phase 1
   void TakeBallot();

@@ -9,7 +9,8 @@ namespace paxos::detail {
 namespace {
 
 constexpr std::size_t kBackupPartBytes = 512 * 1024;
-// Parts are read on the node's thread, and a client that follows the protocol wants one at a time.
+// Parts are read on the node's thread, and a client that follows the protocol wants a few at a
+// time.
 constexpr std::size_t kBackupsMax = 16;
 constexpr const char* kTooMany = "too many backups are being made at once: try again later";
 constexpr const char* kOutvoted =

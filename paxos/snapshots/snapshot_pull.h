@@ -1,5 +1,6 @@
 // Pulls a snapshot from a peer, part by part, when the slots that this node lacks are forgotten
-// there [F1]. A part is asked for once the disk has the one before it. Liveness only.
+// there [F1]. It asks for the part that the disk needs next, and PartsAhead for those after it.
+// Liveness only.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +17,10 @@ class SnapshotPull {
   [[nodiscard]] bool IsActive() const { return wanted_.mark != Slot{}; }
   [[nodiscard]] const SnapshotInfo& wanted() const { return wanted_; }
   [[nodiscard]] NodeId at() const { return at_; }
+  // Where the disk needs the next part to begin; none while it is busy.
+  [[nodiscard]] std::optional<std::uint64_t> next_offset() const { return stored_; }
+  // The request that NextFetch has just returned was made before.
+  [[nodiscard]] bool IsRepeating() const { return tries_ > 1; }
   // The sender has not answered for long, and little would be lost by turning to another.
   [[nodiscard]] bool IsStalled() const {
     return stored_ && tries_ > kPatience && !is_worth_waiting_;

@@ -9,20 +9,6 @@
 namespace paxos::detail {
 namespace {
 
-// For a peer that is so far behind that it drops Accepts [P3]. If a distant one got only the slots
-// that it asks for, it would be as far behind again by the time that they arrive.
-std::vector<Message> AllUpToTheNextAccept(Slot first, const Learner& learner,
-                                          const Leading& leading) {
-  ChosenRange range{learner.Tail(first, learner.prefix())};
-  const bool is_whole = range.entries.back().slot == learner.prefix();
-  std::vector<Message> messages;
-  messages.emplace_back(std::move(range));
-  if (!is_whole) return messages;
-  for (const auto& [slot, flight] : leading.window)
-    messages.emplace_back(Accept{leading.ballot, slot, learner.prefix(), flight.entry});
-  return messages;
-}
-
 // The database has yet to commit a checkpoint, or to switch to a peer's snapshot.
 bool HasStepAhead(const ReplicaView& view, const Outbox& outbox) {
   const SnapshotWork& work = outbox.output().snapshots;
@@ -151,15 +137,6 @@ void StoredLog::OnLost(Instant now, Slot mark) {
 void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
                    const FetchChosen& message) {
   if (message.first > view.prefix()) return outbox.Send(from, ChosenRange{});
-  const Leading* leading = view.proposer.leading();
-  const bool drops_accepts =
-      leading != nullptr && view.learner.HasInTail(message.first) &&
-      leading->next_slot - message.first > std::uint64_t{2} * view.options.alpha;
-  if (drops_accepts && view.level() >= kMembersLevel) {
-    for (Message& part : AllUpToTheNextAccept(message.first, view.learner, *leading))
-      outbox.Send(from, std::move(part));
-    return;
-  }
   const Slot last = std::min(message.last, view.prefix());
   if (view.learner.HasInTail(message.first))
     return outbox.Send(from, ChosenRange{view.learner.Tail(message.first, last)});

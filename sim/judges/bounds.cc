@@ -17,6 +17,9 @@ constexpr std::uint64_t kDutiesMax = 32;
 // A disk that is behind gets no votes, but the ballots of campaigns, which somebody may force.
 constexpr std::uint64_t kCampaignsMax = 256;
 
+// Of a lagging node: those under way, and a repeated one.
+constexpr std::uint64_t kRequestsMax = 33;
+
 // A leader remembers the beats of two election time-outs, the last one before included.
 std::uint64_t BeatsMax(const ReplicaOptions& options) {
   return 3 +
@@ -50,6 +53,9 @@ Bounds::Bounds(std::size_t nodes, const ReplicaOptions& options) : options_(opti
       {"remote_reads", options.reads_max},
       {"indexed_reads", options.reads_max},
       {"tail_bytes", options.tail_bytes_max + batch},
+      {"early_bytes", 4 * options.window_bytes_max + batch},
+      {"under_way", kRequestsMax},
+      {"held_parts", kRequestsMax},
       {"unfinished", options.disk_batches_max + kCampaignsMax},
       {"unfinished_bytes", options.disk_bytes_max + BytesPerTurn(options)},
       {"heard_durable", nodes},

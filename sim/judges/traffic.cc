@@ -154,9 +154,7 @@ void Traffic::Say(const Envelope& envelope, const Accept& accept) {
   talk.accepts.erase(talk.accepts.begin(), talk.accepts.upper_bound(accept.chosen_prefix));
   Pace& pace = talk.accepts[accept.slot];
   PAXOS_CHECK("INV-23", pace.said > 0 || IsOneBatch(accept.entry), envelope.from, accept);
-  // A peer that is far behind gets the open slots again with what it fetches.
-  const std::uint64_t occasions = talk.connections + talk.asked[kFetch];
-  const bool may_say = MaySay(envelope.from, occasions, options_.retransmit_interval, pace);
+  const bool may_say = MaySay(envelope.from, talk.connections, options_.retransmit_interval, pace);
   PAXOS_CHECK("INV-23", may_say, envelope, pace.said);
 }
 
@@ -191,13 +189,26 @@ void Traffic::Say(const Envelope& envelope, const MemberList& /*list*/) {
 
 void Traffic::Say(const Envelope& envelope, const FetchSnapshot& fetch) {
   Process& process = processes_[envelope.from.value() - 1];
-  if (std::exchange(process.pulled, fetch) != fetch) process.pulls = Pace{};
-  const bool may_say = MaySay(envelope.from, 0, options_.retransmit_interval, process.pulls);
-  PAXOS_CHECK("INV-23", may_say, envelope, process.pulls.said);
+  if (std::exchange(process.pulled, fetch.snapshot) != fetch.snapshot) process.pulls.clear();
+  Pace& pace = process.pulls[fetch.offset];
+  const bool may_say = MaySay(envelope.from, 0, options_.retransmit_interval, pace);
+  PAXOS_CHECK("INV-23", may_say, envelope, pace.said);
 }
 
 void Traffic::Say(const Envelope& envelope, const FetchChosen& fetch) {
   Process& process = processes_[envelope.from.value() - 1];
+  const Replica* replica = views_.replica(envelope.from);
+  if (replica != nullptr && fetch.first > replica->learner().reached().next()) {
+    std::map<Slot, Pace>& ahead = process.fetches_ahead;
+    ahead.erase(ahead.begin(), ahead.upper_bound(replica->learner().reached()));
+    // A node begins anew at its first missing slot, and each such request is judged below.
+    Pace& pace = ahead[fetch.first];
+    const bool may_say =
+        MaySay(envelope.from, process.first_fetches, options_.retransmit_interval, pace);
+    PAXOS_CHECK("INV-23", may_say, envelope, pace.said);
+    return;
+  }
+  ++process.first_fetches;
   PAXOS_CHECK("INV-23", fetch.first >= process.fetched, envelope, process.fetched);
   if (std::exchange(process.fetched, fetch.first) != fetch.first) process.fetches = Pace{};
   // A node in doubt asks for whatever may exist, and all peers may refuse. When it hears that these

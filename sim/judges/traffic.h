@@ -69,11 +69,13 @@ class Traffic final : public Observer {
   struct Process {
     std::vector<Talk> talks{};  // [peer - 1]
     Slot fetched{};
-    Pace fetches{};               // from there on
-    std::set<NodeId> refusers{};  // of these fetches
-    Slot named_from{};            // of the last fetch that had an end
-    FetchSnapshot pulled{};
-    Pace pulls{};  // of the same part
+    Pace fetches{};                        // from there on
+    std::set<NodeId> refusers{};           // of these fetches
+    Slot named_from{};                     // of the last fetch that had an end
+    std::map<Slot, Pace> fetches_ahead{};  // of later slots than the first missing one
+    std::uint64_t first_fetches = 0;
+    SnapshotInfo pulled{};
+    std::map<std::uint64_t, Pace> pulls{};  // of its parts, by offset
     Ballot led_in{};
     Instant led_since{};
   };

@@ -58,6 +58,7 @@ void Network::SendDatagram(Direction& direction, Envelope envelope) {
   if (options_.answers_kept > 0) RepeatAnswers(envelope);
   if (direction.clogs > 0) return HoldBack(direction, std::move(envelope));
   Link::Fate fate = direction.link.Send(queue_.now());
+  if (fate.arrival) *fate.arrival += direction.path.Carry(queue_.now(), envelope.message);
   if (fate.is_corrupt) CheckDamage(envelope), fate.arrival.reset();
   if (direction.cuts > 0 || !fate.arrival) ++totals_.lost;
   if (direction.cuts > 0) return;
@@ -78,6 +79,7 @@ void Network::SendInStream(Direction& direction, Envelope envelope) {
   if (!stream.is_up) return;
   if (!fate.arrival) return Reset(envelope.from, envelope.to);
   if (direction.cuts > 0 || direction.clogs > 0) return HoldBack(direction, std::move(envelope));
+  *fate.arrival += direction.path.Carry(queue_.now(), envelope.message);
   direction.last_arrival = std::max(*fate.arrival, direction.last_arrival + Duration{1});
   DeliverAt(direction.last_arrival, direction, std::move(envelope), stream.life);
 }
@@ -213,6 +215,10 @@ void Network::Mend(NodeId from, NodeId to) {
   Direction& direction = DirectionOf(from, to);
   PAXOS_CHECK("NETWORK", direction.cuts > 0, from, to);
   if (--direction.cuts == 0) LetGo(from, to);
+}
+
+void Network::Shape(NodeId from, NodeId to, const detail::Path& path) {
+  DirectionOf(from, to).path = path;
 }
 
 void Network::Clog(NodeId from, NodeId to) {

@@ -21,6 +21,7 @@
 #include "sim/world/chance.h"
 #include "sim/world/event_queue.h"
 #include "sim/world/link.h"
+#include "sim/world/path.h"
 
 namespace paxos::sim {
 
@@ -84,6 +85,8 @@ class Network {
   // Counted as well.
   void Clog(NodeId from, NodeId to);
   void Unclog(NodeId from, NodeId to);
+  // Gives the direction a distance and a bandwidth, for good.
+  void Shape(NodeId from, NodeId to, const detail::Path& path);
   // Their stream is up, and this direction is neither cut nor clogged.
   [[nodiscard]] bool Carries(NodeId from, NodeId to) const;
   // Some of what the direction remembers arrives once more, whoever has died or restarted since.
@@ -109,6 +112,7 @@ class Network {
  private:
   struct Direction {
     Link link;
+    detail::Path path{};
     int cuts = 0;
     int clogs = 0;
     std::size_t in_flight = 0;

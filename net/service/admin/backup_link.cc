@@ -23,7 +23,7 @@ Result<BackupPart> BackupLink::Ask(const BackupRequest& request) {
   constexpr Duration kQuietWait = std::chrono::seconds{2};
   if (!failure_.ok()) return failure_;
   connection_.Send(FrameType::kBackupRequest, 0, request);
-  const auto is_answered = [this] { return answer_.has_value() || !failure_.ok(); };
+  const auto is_answered = [this] { return !answers_.empty() || !failure_.ok(); };
   if (!runtime_.RunUntil(is_answered, std::min(source_.patience, kQuietWait)) &&
       request == BackupRequest{})
     source_.say("waiting: the server writes its state down");
@@ -38,10 +38,15 @@ Result<ComparisonAnswer> BackupLink::Ask(const ComparisonRequest& request) {
   return part ? Decode<ComparisonAnswer>(part->bytes) : part.error();
 }
 
+void BackupLink::AskForPart(const BackupRequest& request) {
+  if (failure_.ok()) connection_.Send(FrameType::kBackupRequest, 0, request);
+}
+
 Result<BackupPart> BackupLink::TakeAnswer(Duration at_most) {
-  Await([this] { return answer_.has_value(); }, at_most);
+  Await([this] { return !answers_.empty(); }, at_most);
   if (!failure_.ok()) return failure_;
-  BackupPart part = *std::exchange(answer_, std::nullopt);
+  BackupPart part = std::move(answers_.front());
+  answers_.pop_front();
   if (part.refusal.starts_with(kBackupForbidden))
     return Status(ErrorCode::kNotPermitted, part.refusal.substr(kBackupForbidden.size()));
   if (!part.refusal.empty()) return Status(ErrorCode::kUnavailable, part.refusal);
@@ -67,7 +72,7 @@ Status BackupLink::OnFrame(const Frame& frame) {
   }
   Result<BackupPart> part = Decode<BackupPart>(frame.payload);
   if (!part.has_value()) return part.error();
-  answer_ = *std::move(part);
+  answers_.push_back(*std::move(part));
   return Status::Ok();
 }
 

@@ -1,9 +1,9 @@
-// A connection for the frames of paxos/session/backups.h: one question at a time to one server. It
-// waits on the calling thread.
+// A connection for the frames of paxos/session/backups.h: questions to one server, which answers
+// them in order. It waits on the calling thread.
 #pragma once
 
+#include <deque>
 #include <functional>
-#include <optional>
 #include <string>
 
 #include "net/runtime.h"
@@ -25,6 +25,10 @@ class BackupLink final : private net::detail::ServerConnectionEvents {
   Result<paxos::detail::BackupPart> Ask(const paxos::detail::BackupRequest& request);
   Result<paxos::detail::ComparisonAnswer> Ask(const paxos::detail::ComparisonRequest& request);
 
+  // For several parts at a time: each AskForPart is answered by one TakePart.
+  void AskForPart(const paxos::detail::BackupRequest& request);
+  Result<paxos::detail::BackupPart> TakePart() { return TakeAnswer(source_.patience); }
+
  private:
   void Await(const std::function<bool()>& is_there, Duration at_most);
   Result<paxos::detail::BackupPart> TakeAnswer(Duration at_most);
@@ -37,7 +41,7 @@ class BackupLink final : private net::detail::ServerConnectionEvents {
   net::Runtime runtime_;
   const BackupSource& source_;
   net::detail::ServerConnection connection_{runtime_, *this};
-  std::optional<paxos::detail::BackupPart> answer_;
+  std::deque<paxos::detail::BackupPart> answers_;
   const char* feature_ = "backups";  // that the last question needs
   Status failure_{};
 };

@@ -11,10 +11,12 @@
 #include <utility>
 
 #include "net/address.h"
+#include "net/clock.h"
 #include "net/server_walk.h"
 #include "net/service/admin/backup_link.h"
 #include "net/service/shortage.h"
 #include "paxos/session/backups.h"
+#include "paxos/snapshots/parts_ahead.h"
 #include "storage/files/file_system.h"
 #include "storage/snapshots/snapshot_file.h"
 
@@ -22,23 +24,49 @@ namespace paxos::service::detail {
 
 using paxos::detail::BackupPart;
 using paxos::detail::BackupRequest;
+using paxos::detail::PartsAhead;
 using storage::SnapshotWriter;
 
 namespace {
 
 constexpr std::chrono::milliseconds kPause{200};  // before the servers are asked once more
 
+// At most six parts. lockd closes a connection whose answers queue up to 4 MiB, and every server
+// refuses more than sixteen parts at a time, of all backups together.
+constexpr paxos::detail::WindowBounds kWindowOfBackups{
+    .usual_bytes = 512 << 10, .bytes_max = 3 << 20, .queue_time = std::chrono::milliseconds{100}};
+
+// The part at `offset`. Meanwhile it asks for those after it.
+Result<SnapshotPart> AwaitPart(BackupLink& link, PartsAhead& parts, const SnapshotInfo& snapshot,
+                               std::uint64_t offset) {
+  for (;;) {
+    if (auto held = parts.Take(offset)) return SnapshotPart{snapshot, offset, *std::move(held)};
+    while (const auto ahead = parts.AskAhead(kWindowOfBackups, net::Now(), snapshot))
+      link.AskForPart({snapshot, *ahead});
+    if (!parts.AwaitedSince(offset)) {
+      parts.OnAskedFirst(net::Now(), offset);
+      link.AskForPart({snapshot, offset});
+    }
+    Result<BackupPart> answer = link.TakePart();
+    if (!answer.has_value()) return answer.error();
+    const SnapshotPart part{answer->snapshot, answer->offset, std::move(answer->bytes)};
+    const bool is_awaited = part.snapshot == snapshot && !part.bytes.empty() &&
+                            parts.OnPart(kWindowOfBackups, net::Now(), part);
+    if (!is_awaited)
+      return Status(ErrorCode::kForeign, "it sent something else than was asked for");
+    parts.Hold(part);
+  }
+}
+
 Result<SnapshotInfo> Download(BackupLink& link, SnapshotWriter& file, const BackupSource& source) {
   const Result<BackupPart> first = link.Ask(BackupRequest{});
   if (!first.has_value()) return first.error();
   const SnapshotInfo& snapshot = first->snapshot;
   if (Status s = file.WriteHeader(snapshot); !s.ok()) return s;
-  while (file.bytes() < snapshot.bytes) {
-    const Result<BackupPart> part = link.Ask(BackupRequest{snapshot, file.bytes()});
+  for (PartsAhead parts; file.bytes() < snapshot.bytes;) {
+    const Result<SnapshotPart> part = AwaitPart(link, parts, snapshot, file.bytes());
     if (!part.has_value()) return part.error();
-    const bool is_next = part->snapshot == snapshot && part->offset == file.bytes();
-    if (!is_next || part->bytes.empty())
-      return Status(ErrorCode::kForeign, "it sent something else than was asked for");
+    parts.OnStoring(*part);
     if (Status s = file.Append(part->bytes); !s.ok()) return s;
     if (source.progress) source.progress(file.bytes(), snapshot.bytes);
   }

@@ -370,12 +370,16 @@ TEST_F(ReplicaTest, AFullLogKeepsRoomForWhatGivesBack) {
   EXPECT_EQ(Take().done, (std::vector<Done>{NeverProposed{P(2), Refusal::kOverloaded, n3}}));
 }
 
-TEST_F(ReplicaTest, SendsAgainWhatNobodyAnswered) {
+TEST_F(ReplicaTest, SendsAnAcceptAgainOnlyToWhoHasAnsweredALaterHeartbeat) {
   Lead();
   Propose(1, "a");
   Tick(options_.heartbeat_interval);
-  EXPECT_EQ(SentTo<Accept>(n1, Tick(options_.heartbeat_interval)),
+  Receive(n1, HeartbeatAck{B(1, 3), 2, {}});
+  Receive(n2, HeartbeatAck{B(1, 3), 1, {}});
+  const Output output = Tick(options_.retransmit_interval);
+  EXPECT_EQ(SentTo<Accept>(n1, output),
             (std::vector<Accept>{{B(1, 3), S(1), {}, E(B(1, 3), {"a"})}}));
+  EXPECT_EQ(SentTo<Accept>(n2, output), std::vector<Accept>{});
 }
 
 TEST_F(ReplicaTest, DoesNotBackOffFromAVoterThatAnswersHeartbeats) {
@@ -485,7 +489,7 @@ TEST_F(ReplicaTest, H1_FetchesFromAnotherPeerWhatTheLeaderCannotRead) {
             (std::vector<FetchChosen>{{S(1), S(3)}}));
   Receive(n1, heartbeat);
   EXPECT_EQ(SentTo<FetchChosen>(n2, Receive(n2, ChosenRange{{{S(1), v}}})),
-            (std::vector<FetchChosen>{{S(2), S(3)}}));
+            (std::vector<FetchChosen>{{S(2), S(2)}, {S(3), S(3)}}));
 }
 
 TEST_F(ReplicaTest, ServesOlderSlotsFromItsDisk) {

@@ -120,18 +120,16 @@ TEST_F(ChangeTest, AnAdditionThatIsDoneOutlastsARestartWithoutTheOldQuorum) {
   EXPECT_TRUE(PassUntil([&] { return Leader() != NodeId{}; }));
 }
 
-TEST_F(ChangeTest, APeerThatDropsAcceptsIsSentAllUpToTheNextOne) {
+TEST_F(ChangeTest, APeerThatWasTooFarBehindToVoteDecidesTheSlotThatWaitsForIt) {
   Found();
   is_lost_ = [](const Envelope& sent) { return sent.to == n3; };
   for (int i = 0; i < 10; ++i, Settle()) Submit(n1);
   is_lost_ = [](const Envelope& sent) { return sent.to != n1; };
   Submit(n1);
   Settle();
-  const Slot behind = NodeAt(n3).status().chosen.next();
   const Slot in_flight = NodeAt(n1).status().chosen.next();
-  is_lost_ = nullptr;
-  NodeAt(n1).Receive(now_, {n3, n1, {}, FetchChosen{behind, behind}});
-  Settle();
+  is_lost_ = [](const Envelope& sent) { return sent.to == n2; };
+  Pass(250ms);
   EXPECT_EQ(NodeAt(n1).status().chosen, in_flight);
 }
 

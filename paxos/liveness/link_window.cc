@@ -1,0 +1,53 @@
+#include "paxos/liveness/link_window.h"
+
+#include <algorithm>
+
+namespace paxos::detail {
+namespace {
+
+constexpr Duration kMeasuredMin = std::chrono::microseconds{1};
+constexpr Duration kMeasuredMax = std::chrono::minutes{10};
+
+Duration AsMeasured(Duration time) { return std::clamp(time, kMeasuredMin, kMeasuredMax); }
+
+// What passes in `time`, at the rate of `bytes` per `per`.
+std::uint64_t BytesIn(Duration time, std::uint64_t bytes, Duration per) {
+  const auto steps = [](Duration each) {
+    return static_cast<std::uint64_t>(AsMeasured(each) / kMeasuredMin);
+  };
+  return bytes * steps(time) / steps(per);
+}
+
+}  // namespace
+
+std::uint64_t WindowBounds::bytes_min() const {
+  return std::clamp<std::uint64_t>(usual_bytes / 24, 1, std::uint64_t{32} << 10);
+}
+
+Duration LinkWindow::Goal(const WindowBounds& bounds) const {
+  return round_trip_ + std::max(round_trip_, bounds.queue_time);
+}
+
+bool LinkWindow::IsLate(const WindowBounds& bounds, Duration time) const {
+  return round_trip_ != Duration{} && time > Goal(bounds);
+}
+
+void LinkWindow::OnRoundTrip(const WindowBounds& bounds, Duration time) {
+  time = AsMeasured(time);
+  if (time < round_trip_ && bytes_ > bounds.usual_bytes)
+    bytes_ = std::max(bounds.usual_bytes, BytesIn(time, bytes_, round_trip_));
+  round_trip_ = time;
+}
+
+// A prompt answer never shrinks the window: there may have been little to send. A near link gets no
+// more than the usual window, since only a full window makes commands gather into batches.
+void LinkWindow::OnAnswer(const WindowBounds& bounds, std::uint64_t bytes, Duration time) {
+  if (IsQuickest(time)) OnRoundTrip(bounds, time);
+  std::uint64_t fitting = std::min(BytesIn(Goal(bounds), bytes, time), bounds.usual_bytes);
+  const bool is_near = round_trip_ < bounds.queue_time / 10;
+  if (!is_near) fitting = std::max(fitting, BytesIn(2 * round_trip_, bytes, time));
+  if (!IsLate(bounds, time)) fitting = std::max(fitting, this->bytes(bounds));
+  bytes_ = std::min(std::max(fitting, bounds.bytes_min()), bounds.bytes_max);
+}
+
+}  // namespace paxos::detail

@@ -1,0 +1,33 @@
+// The bounds within which a replica's windows follow the link (link_window.h).
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "paxos/liveness/link_window.h"
+#include "paxos/options.h"
+
+namespace paxos::detail {
+
+inline WindowBounds BoundsAround(std::uint64_t usual_bytes, const ReplicaOptions& options) {
+  return {.usual_bytes = std::min<std::uint64_t>(usual_bytes, options.window_bytes_max),
+          .bytes_max = options.window_bytes_max,
+          .queue_time = 2 * options.heartbeat_interval};
+}
+
+// While one batch is on the wire and one is synced, a third can fill. Small batches do not make a
+// near link any narrower.
+inline WindowBounds BoundsOfAccepts(const ReplicaOptions& options) {
+  return BoundsAround(std::max(3 * options.batch_bytes_max, options.window_bytes_max / 12),
+                      options);
+}
+
+inline WindowBounds BoundsOfFetches(const ReplicaOptions& options) {
+  return BoundsAround(options.fetch_bytes_max, options);
+}
+
+inline WindowBounds BoundsOfParts(const ReplicaOptions& options) {
+  return BoundsAround(options.snapshot_part_bytes, options);
+}
+
+}  // namespace paxos::detail

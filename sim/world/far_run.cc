@@ -1,0 +1,164 @@
+#include "sim/world/far_run.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "paxos/check.h"
+#include "sim/world/small_world.h"
+
+namespace paxos::sim::detail {
+namespace {
+
+constexpr std::uint64_t kLoadCommandBytes = 1000;
+
+Swarm ScaledDown(const Swarm& given) {
+  constexpr std::size_t kScale = 64;
+  Swarm swarm = WithoutOtherFaults(given);
+  swarm.network.give_up_min = swarm.network.give_up_max = seconds{2};
+  ReplicaOptions& options = swarm.replica = {};
+  options.election_timeout_min = seconds{1};
+  options.election_timeout_max = seconds{2};
+  for (std::size_t* bytes :
+       {&options.batch_bytes_max, &options.window_bytes_max, &options.pending_bytes_max,
+        &options.fetch_bytes_max, &options.tail_bytes_max, &options.snapshot_part_bytes})
+    *bytes /= kScale;
+  if (given.classes.Has(FaultClass::kSnapshots)) {
+    options.snapshot_log_bytes = 60'000;
+    options.covered_log_bytes = 15'000;
+  }
+  return swarm;
+}
+
+class FarRun final : private SmallWorld {
+ public:
+  explicit FarRun(const Swarm& swarm)
+      : SmallWorld(ScaledDown(swarm)), is_streams_(swarm.network.style == LinkStyle::kStreams) {
+    for (Host& each : hosts()) each.Start();
+    Choose(hosts().front(), 2);
+    do {
+      Pass(seconds{1});
+    } while (Leader() == nullptr);
+    leader_ = Leader();
+    for (Host& each : hosts())
+      if (&each != leader_) followers_.push_back(&each);
+  }
+
+  void FarApart() {
+    const Duration round_trip = DrawRoundTrip();
+    for (const Host* each : followers_) Shape(*each, {.delay = round_trip / 2});
+    between_commands_ = round_trip / random().Between(20, 40);
+    Load(12 * round_trip);
+    const std::uint64_t chosen = Load(10 * round_trip);
+    const auto offered = static_cast<std::uint64_t>(10 * round_trip / between_commands_);
+    PAXOS_CHECK("INV-44", chosen >= offered - offered / 10, chosen, offered, round_trip);
+  }
+
+  void OnNarrowLinks() {
+    const std::uint64_t commands_per_second = random().Between(8, 60);
+    const Duration delay = DurationBetween(random(), milliseconds{1}, milliseconds{20});
+    // Heartbeats are not scaled down, so they get bandwidth of their own.
+    const Path path{delay, commands_per_second * kLoadCommandBytes + 3000};
+    for (const Host* each : followers_) Shape(*each, path);
+    const Duration per_command = Duration{seconds{1}} / commands_per_second;
+    between_commands_ = per_command / 2;
+    forbids_copies_ = is_streams_;
+    Load(seconds{5});
+    heartbeat_delay_max_ = milliseconds{200} + 4 * per_command;
+    const std::uint64_t chosen = Load(seconds{5});
+    PAXOS_CHECK("INV-44", chosen >= 4 * commands_per_second, chosen, commands_per_second);
+  }
+
+  void WithDistantVoter() {
+    Host& distant = *followers_.front();
+    const Duration round_trip = DrawRoundTrip();
+    between_commands_ = round_trip / random().Between(10, 20);
+    const auto load =
+        static_cast<std::uint64_t>(seconds{1} / between_commands_) * kLoadCommandBytes;
+    Shape(distant, {round_trip / 2, random().Chance(1, 2) ? 0 : load * random().Between(4, 10)});
+    Load(4 * round_trip);
+    distant.Crash(Death::kSocketsClosed);
+    Load(round_trip * random().Between(10, 20));
+    distant.Start();
+    Load(seconds{2} + 40 * round_trip);
+    ExpectToLearn(distant, 2 * round_trip);
+    for (std::size_t i = 1; i <= hosts().size() / 2; ++i) followers_[i]->Crash(Death::kSilent);
+    const std::uint64_t chosen = Load(3 * round_trip);
+    PAXOS_CHECK("INV-44", chosen >= 10, chosen, round_trip);
+  }
+
+ private:
+  Duration DrawRoundTrip() {
+    return DurationBetween(random(), milliseconds{100}, milliseconds{400});
+  }
+
+  // All paths from and to `node`.
+  void Shape(const Host& node, const Path& path) {
+    for (const Host& other : hosts()) {
+      if (&other == &node) continue;
+      network().Shape(node.id(), other.id(), path);
+      network().Shape(other.id(), node.id(), path);
+    }
+  }
+
+  // Returns how many commands were chosen meanwhile.
+  std::uint64_t Load(Duration time) {
+    const LogPosition& position = leader_->replica()->learner().position();
+    const CommandIndex before = position.last_index;
+    for (const Time end = now() + time; now() < end; Pass(between_commands_)) {
+      PAXOS_CHECK("INV-44", leader_->IsLeading(), leader_->id());
+      leader_->Do([this](Program& program, Instant at) {
+        std::string command = ShortText(++last_command_);
+        command.resize(kLoadCommandBytes - 50, ' ');  // the rest is for the entry and its message
+        program.node().Propose(at, last_command_, std::move(command));
+      });
+    }
+    return position.last_index - before;
+  }
+
+  // Within `time`, `follower` has applied what the leader has applied by now.
+  void ExpectToLearn(const Host& follower, Duration time) {
+    const std::string state = leader_->program()->Snapshot();
+    Load(time);
+    const std::string own = follower.program()->Snapshot();
+    PAXOS_CHECK("INV-44", own.size() >= state.size(), follower.id(), own.size(), state.size());
+    PAXOS_CHECK("INV-9", own.starts_with(state), follower.id());
+  }
+
+  void OnSend(const Envelope& envelope) override {
+    if (const auto* beat = std::get_if<Heartbeat>(&envelope.message)) beats_[beat->round] = now();
+    const auto* accept = std::get_if<Accept>(&envelope.message);
+    if (accept == nullptr || !forbids_copies_) return;
+    const bool is_new = accepts_.emplace(envelope.to, accept->slot).second;
+    PAXOS_CHECK("INV-44", is_new, envelope.to, accept->slot);
+  }
+
+  void OnArrive(const Envelope& envelope) override {
+    const auto* beat = std::get_if<Heartbeat>(&envelope.message);
+    if (beat == nullptr) return;
+    const Duration delay = now() - beats_[beat->round];
+    PAXOS_CHECK("INV-44", delay <= heartbeat_delay_max_, envelope, delay, heartbeat_delay_max_);
+  }
+
+  const bool is_streams_;
+  Host* leader_ = nullptr;
+  std::vector<Host*> followers_;
+  Duration between_commands_{};
+  ProposalId last_command_{std::uint64_t{1} << 32};  // above those of the SmallWorld
+
+  bool forbids_copies_ = false;
+  std::set<std::pair<NodeId, Slot>> accepts_;
+  Duration heartbeat_delay_max_ = Duration::max();
+  std::map<std::uint64_t, Time> beats_;  // when each round left
+};
+
+}  // namespace
+
+void RunFarApart(const Swarm& swarm) { FarRun(swarm).FarApart(); }
+void RunOnNarrowLinks(const Swarm& swarm) { FarRun(swarm).OnNarrowLinks(); }
+void RunWithDistantVoter(const Swarm& swarm) { FarRun(swarm).WithDistantVoter(); }
+
+}  // namespace paxos::sim::detail

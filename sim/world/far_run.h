@@ -1,0 +1,21 @@
+// [INV-44] Runs in which the nodes are far apart, or their links narrow, while the
+// leader gets commands at a steady rate. All sizes are a 64th of the defaults. The seed draws the
+// distances, the bandwidths and the load.
+#pragma once
+
+#include "sim/faults/swarm.h"
+
+namespace paxos::sim::detail {
+
+// All nodes are far apart, and a round trip's load is many batches. All of it is chosen.
+void RunFarApart(const Swarm& swarm);
+
+// The load is twice what the leader's links carry. They carry mostly new commands, heartbeats wait
+// only briefly, and a stream carries no Accept twice.
+void RunOnNarrowLinks(const Swarm& swarm);
+
+// A distant voter is down for seconds. It closes its gap, from the log or from a snapshot, although
+// a round trip's load is more than a fetch brings. Then the cluster can do without other voters.
+void RunWithDistantVoter(const Swarm& swarm);
+
+}  // namespace paxos::sim::detail

@@ -1,0 +1,158 @@
+// What a replica has under way on its links, and what it does with whatever comes early.
+#include "tests/paxos/lone_replica.h"
+
+namespace paxos::values::windows_test {
+
+class WindowsTest : public LoneReplicaTest {
+ protected:
+  WindowsTest() {
+    const ReplicaOptions options{.self = n1,
+                                 .membership = Membership({n1, n2, n3}),
+                                 .levels = {.core = kSnapshotLevel},
+                                 .life = 1,
+                                 .alpha = 4,
+                                 .snapshot_part_bytes = 10};
+    replica_.emplace(options, DurableState{}, now_);
+    for (const NodeId peer : {n2, n3}) {
+      replica_->OnPeerLevels(peer, options.levels);
+      replica_->OnLinkUp(now_, peer);
+    }
+  }
+
+  static SharedEntry EntryOf(std::size_t bytes) { return E(B(1, 2), {std::string(bytes, 'x')}); }
+  static ChosenRange Range(Slot first, Slot last, std::size_t bytes = 1) {
+    ChosenRange range;
+    for (Slot slot = first; slot <= last; ++slot) range.entries.push_back({slot, EntryOf(bytes)});
+    return range;
+  }
+  template <class Kind>
+  [[nodiscard]] std::vector<Kind> SentTo(NodeId to) const {
+    std::vector<Kind> found;
+    for (const Outgoing& each : sent_)
+      if (each.to == to && std::holds_alternative<Kind>(each.message))
+        found.push_back(std::get<Kind>(each.message));
+    return found;
+  }
+  [[nodiscard]] Slot prefix() const { return replica_->learner().prefix(); }
+
+  // Leads, and proposes three batches. Their votes take 400 ms, and acks take `ack_time`. Returns
+  // the window that follows.
+  std::size_t WindowAfterLateVotes(Duration ack_time) {
+    Campaign();
+    const Ballot ballot = *replica_->proposer().ballot();
+    Hear(n2, Promise{ballot, {}, {}, {}});
+    for (std::uint64_t i = 1; i <= 3; ++i) {
+      replica_->Propose(now_, P(i), std::string(200'000, 'x'));
+      Turn();
+    }
+    Hear(n2, Accepted{ballot, S(1)});
+    now_ += ack_time;
+    Hear(n2, HeartbeatAck{ballot, 1, {}});
+    now_ += 400ms - ack_time;
+    for (const Slot slot : {S(2), S(3)}) Hear(n2, Accepted{ballot, slot});
+    return replica_->proposer().leading()->window_bytes_limit;
+  }
+};
+
+TEST_F(WindowsTest, ANarrowLinkShrinksTheWindowAndTheBatches) {
+  EXPECT_LT(WindowAfterLateVotes(400ms), 200'000U);
+  for (std::uint64_t i = 4; i < 24; ++i) replica_->Propose(now_, P(i), std::string(20'000, 'x'));
+  Turn();
+  EXPECT_EQ(SentTo<Accept>(n2).at(0).entry->commands.size(), 2U);
+}
+
+TEST_F(WindowsTest, ASlowDiskDoesNot) {
+  EXPECT_EQ(WindowAfterLateVotes(1ms), 3 * replica_->options().batch_bytes_max);
+}
+
+TEST_F(WindowsTest, P3_AnAcceptBeyondReachGetsNoVoteButNeedsNoFetch) {
+  Hear(n2, Accept{B(1, 2), S(20), S(19), EntryOf(1)});
+  EXPECT_FALSE(Sent<Accepted>(n2));
+  EXPECT_EQ(replica_->acceptor().Find(S(20)), nullptr);
+  Hear(n2, Range(S(1), S(19)));
+  EXPECT_EQ(prefix(), S(19));
+  Hear(n2, Heartbeat{B(1, 2), 1, S(20), {}});
+  EXPECT_EQ(prefix(), S(20));
+  EXPECT_FALSE(Sent<FetchChosen>(n2));
+}
+
+TEST_F(WindowsTest, C1_AnEarlyAcceptIsNotChosenByTheMarkOfAnotherBallot) {
+  Hear(n2, Accept{B(1, 2), S(20), S(19), EntryOf(1)});
+  Hear(n3, Heartbeat{B(2, 3), 1, S(20), {}});
+  Hear(n3, Range(S(1), S(19)));
+  EXPECT_EQ(prefix(), S(19));
+  EXPECT_EQ(SentTo<FetchChosen>(n3), (std::vector<FetchChosen>{{S(20), S(20)}}));
+}
+
+TEST_F(WindowsTest, C1_ANewLeaderForgetsWhatCameEarly) {
+  Hear(n2, Heartbeat{B(1, 2), 1, S(9), {}});
+  Hear(n2, Range(S(2), S(9)));
+  Campaign();
+  const Ballot ballot = *replica_->proposer().ballot();
+  Hear(n3, Promise{ballot, {}, {}, {{S(1), B(1, 2), EntryOf(1)}}});
+  Hear(n3, Accepted{ballot, S(1)});
+  EXPECT_EQ(prefix(), S(1));
+  EXPECT_TRUE(replica_->IsLeading());
+}
+
+TEST_F(WindowsTest, RangesMayOvertakeEachOther) {
+  Hear(n2, Heartbeat{B(1, 2), 1, S(100), {}});
+  Hear(n2, Range(S(1), S(5), 100'000));
+  ASSERT_EQ(SentTo<FetchChosen>(n2),
+            (std::vector<FetchChosen>{{S(6), S(6)}, {S(7), S(8)}, {S(9), S(10)}}));
+  Hear(n2, Range(S(9), S(10), 100'000));
+  Hear(n2, Range(S(7), S(8), 100'000));
+  EXPECT_EQ(prefix(), S(5));
+  Hear(n2, Range(S(6), S(6), 100'000));
+  EXPECT_EQ(prefix(), S(10));
+}
+
+TEST_F(WindowsTest, ALateAnswerOfAnotherPeerDoesNotInterruptADeepFetch) {
+  Hear(n2, Heartbeat{B(1, 2), 1, S(100), {}});
+  Hear(n2, Range(S(1), S(5), 100'000));
+  Hear(n3, Range(S(2), S(6), 100'000));
+  EXPECT_FALSE(Sent<FetchChosen>(n3));
+}
+
+TEST_F(WindowsTest, WhatAnAnswerLeavesOutIsAskedForNext) {
+  Hear(n2, Heartbeat{B(1, 2), 1, S(10), {}});
+  Hear(n2, Range(S(1), S(5), 100'000));
+  Hear(n2, Range(S(7), S(7), 100'000));
+  EXPECT_EQ(SentTo<FetchChosen>(n2), (std::vector<FetchChosen>{{S(8), S(8)}}));
+}
+
+TEST_F(WindowsTest, EarlyEntriesWaitWhileTheMachineHasEnoughWork) {
+  Hear(n2, Heartbeat{B(1, 2), 1, S(9), {}});
+  Hear(n2, Range(S(2), S(9)));
+  replica_->OnBacklog({.bytes = replica_->options().backlog_bytes_max / 4});
+  Hear(n2, Range(S(1), S(1)));
+  EXPECT_EQ(prefix(), S(1));
+  replica_->OnBacklog({});
+  Turn();
+  EXPECT_EQ(prefix(), S(9));
+}
+
+TEST_F(WindowsTest, TheDiskGetsPartsInOrderAndOneAtATime) {
+  SnapshotInfo snapshot{S(7)};
+  snapshot.bytes = 50;
+  const auto part_at = [&](std::uint64_t at) { return SnapshotPart{snapshot, at, "0123456789"}; };
+  Hear(n2, Heartbeat{B(1, 2), 1, S(9), {}});
+  Hear(n2, SnapshotOffer{snapshot});
+  replica_->OnSnapshotReceived(now_, snapshot, 0);
+  Turn();
+  Hear(n2, part_at(0));
+  ASSERT_EQ(SentTo<FetchSnapshot>(n2),
+            (std::vector<FetchSnapshot>{{snapshot, 49}, {snapshot, 10}}));
+  now_ += 40ms;
+  Hear(n2, SnapshotPart{snapshot, 49, "9"});
+  Hear(n2, part_at(10));
+  ASSERT_EQ(SentTo<FetchSnapshot>(n2),
+            (std::vector<FetchSnapshot>{{snapshot, 20}, {snapshot, 30}, {snapshot, 40}}));
+  for (const std::uint64_t offset : {30U, 20U}) Hear(n2, part_at(offset));
+  for (const std::uint64_t offset : {10U, 20U, 30U}) {
+    replica_->OnSnapshotReceived(now_, snapshot, offset);
+    EXPECT_EQ(replica_->TakeOutput().snapshots.store, std::vector{part_at(offset)});
+  }
+}
+
+}  // namespace paxos::values::windows_test
