@@ -232,6 +232,8 @@ void LedgerWorkload::Conclude() {
     detail::RunOnNarrowLinks(cluster_->swarm());
     detail::RunWithDistantVoter(cluster_->swarm());
   }
+  if (cluster_->swarm().classes.Has(FaultClass::kOneWay))
+    detail::RunWithOneLinkCut(cluster_->swarm());
 }
 
 }  // namespace paxos::sim

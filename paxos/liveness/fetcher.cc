@@ -23,6 +23,12 @@ void Fetcher::Stop() {
   pull_ = SnapshotPull{};
 }
 
+// All peers tell their prefixes in turn, so a fetch that is getting on keeps its source.
+void Fetcher::OnPrefixOfPeer(const ReplicaView& view, NodeId peer, Slot prefix) {
+  if (!view.proposer.IsIdle() || !view.election.MissesLeader(view.now)) return;
+  if (prefix > view.prefix()) Want(prefix, slots_.IsDeep() ? slots_.peer() : peer);
+}
+
 void Fetcher::WantWhatIsLost(const ReplicaView& view) {
   const std::vector<NodeId>& nodes = view.everyone().voters();
   const auto other = std::ranges::find_if(nodes, [&](NodeId node) {

@@ -28,6 +28,8 @@ class Fetcher {
     if (source != catch_up_.at() && !IsPulling()) pace_ = {};
     catch_up_.Want(target, source);
   }
+  // `peer` has told its chosen prefix. A node that hears no leader learns the log from its peers.
+  void OnPrefixOfPeer(const ReplicaView& view, NodeId peer, Slot prefix);
   void Stop();
   // [H1] While the node heals, it asks all that it knows of in turn, also those that its old state
   // does not list.

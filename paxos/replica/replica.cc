@@ -699,6 +699,7 @@ void Replica::On(NodeId from, const PreVote& message) {
   EndRest();  // the sender misses its leader
   // If the sender was the leader, it has stepped down, which the pings of its host would hide.
   if (from != options_.self && election_.pings().IsHeard(from)) election_.OnLinkDown(now_, from);
+  if (!election_.MissesLeader(now_)) log_checks_.SendSoon();  // the sender may learn from this node
   if (!MayVote()) return;  // [N2] a node in doubt would count on its promise
   const bool is_anothers_turn = grants_.held_back() && grants_.held_back()->node != from;
   const bool may_win = !doubt_ && !acceptor_.HasPromisedAbove(message.ballot) && !is_anothers_turn;
@@ -967,9 +968,13 @@ void Replica::On(NodeId from, const ReplyCheck& message) {
     log_checks_.On(view(), from, message.log);
     if (const auto own = log_.SavedAt(message.log.state.slot))
       log_checks_.JudgeOwnState(view(), *own);
-    if (!log_checks_.HasForkedFrom(from)) return;
-    fetcher_.DropEarlyEntries();
-    return election_.OnLinkDown(now_, from);
+    if (log_checks_.HasForkedFrom(from)) {
+      fetcher_.DropEarlyEntries();
+      election_.OnLinkDown(now_, from);
+    } else if (!doubt_) {
+      fetcher_.OnPrefixOfPeer(view(), from, message.log.prefix);
+    }
+    return;
   }
   reply_checks_.OnCheck(from, message);
   if (!reply_checks_.DiffersAt(message.index)) return;

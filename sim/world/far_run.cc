@@ -90,6 +90,15 @@ class FarRun final : private SmallWorld {
     PAXOS_CHECK("INV-44", chosen >= 10, chosen, round_trip);
   }
 
+  void WithOneLinkCut() {
+    const Host& follower = *followers_.front();
+    between_commands_ = milliseconds{50};
+    network().Cut(leader_->id(), follower.id());
+    if (random().Chance(1, 2)) network().Cut(follower.id(), leader_->id());
+    Load(seconds{2});
+    for (int i = 0; i < 3; ++i) ExpectToLearn(follower, seconds{2});
+  }
+
  private:
   Duration DrawRoundTrip() {
     return DurationBetween(random(), milliseconds{100}, milliseconds{400});
@@ -160,5 +169,6 @@ class FarRun final : private SmallWorld {
 void RunFarApart(const Swarm& swarm) { FarRun(swarm).FarApart(); }
 void RunOnNarrowLinks(const Swarm& swarm) { FarRun(swarm).OnNarrowLinks(); }
 void RunWithDistantVoter(const Swarm& swarm) { FarRun(swarm).WithDistantVoter(); }
+void RunWithOneLinkCut(const Swarm& swarm) { FarRun(swarm).WithOneLinkCut(); }
 
 }  // namespace paxos::sim::detail

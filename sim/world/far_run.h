@@ -1,4 +1,4 @@
-// [INV-44] Runs in which the nodes are far apart, or their links narrow, while the
+// [INV-44] Runs in which the nodes are far apart, or their links narrow or half broken, while the
 // leader gets commands at a steady rate. All sizes are a 64th of the defaults. The seed draws the
 // distances, the bandwidths and the load.
 #pragma once
@@ -17,5 +17,8 @@ void RunOnNarrowLinks(const Swarm& swarm);
 // A distant voter is down for seconds. It closes its gap, from the log or from a snapshot, although
 // a round trip's load is more than a fetch brings. Then the cluster can do without other voters.
 void RunWithDistantVoter(const Swarm& swarm);
+
+// A follower's link to the leader is cut, in one direction or in both. It goes on learning the log.
+void RunWithOneLinkCut(const Swarm& swarm);
 
 }  // namespace paxos::sim::detail

@@ -25,4 +25,8 @@ TEST(FarRunTest, NarrowLinksCarryNewCommandsAndHeartbeatsButNoCopies) {
 
 TEST(FarRunTest, ADistantVoterClosesItsGapUnderLoad) { ExpectNoViolation(RunWithDistantVoter); }
 
+TEST(FarRunTest, AFollowerThatIsCutOffFromTheLeaderGoesOnLearning) {
+  ExpectNoViolation(RunWithOneLinkCut);
+}
+
 }  // namespace paxos::sim::detail::far_run_test
