@@ -60,8 +60,9 @@ class Client {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
-  // What ServiceMachine::Apply replies. A call has at most 128 KiB, and a reply 4 MiB. After
-  // ClientOptions::timeout its outcome is unknown: the client goes on sending it.
+  // What ServiceMachine::Apply replies. A call has at most ClientOptions::call_bytes_max, and a
+  // reply 4 MiB. After ClientOptions::timeout its outcome is unknown: the client goes on sending
+  // it.
   Future<std::string> Call(std::string call);
   void Call(std::string call, Callback<std::string> on_end);
 

@@ -61,7 +61,8 @@ struct ServiceOptions {
 
   // Time-outs and bounds. The service itself sets who the node and its members are, its levels, and
   // its seeds. `replica.alpha` counts only for Init. Give all servers equal `sessions`, and never
-  // change those.
+  // change those. A `replica.batch_bytes_max` above 256 KiB allows calls of half that size, and
+  // needs a smaller alpha.
   SessionServerOptions tuning{};
   storage::StorageOptions storage{};
 
@@ -181,6 +182,11 @@ struct ClientOptions {
   std::shared_ptr<detail::NearPort> near_port{};
   // Internal: set by a GroupsClient, and by a Host.
   std::shared_ptr<detail::SharedConnections> shared{};
+
+  // A larger call or question is refused at once. Raise it to no more than all servers take: half
+  // of their `tuning.replica.batch_bytes_max`, up to 4 MiB. A server closes a connection that
+  // brings more, so such a call would only time out.
+  std::size_t call_bytes_max = std::size_t{128} << 10;
 };
 
 }  // namespace paxos::service

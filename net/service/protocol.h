@@ -23,7 +23,7 @@
 
 namespace paxos::service {
 
-// Of a call or a question, and of what answers it.
+// Of a call or a question, unless the options allow more, and of what answers it.
 inline constexpr std::size_t kRequestBytesMax = std::size_t{128} << 10;
 inline constexpr std::size_t kReplyBytesMax = std::size_t{4} << 20;
 
@@ -107,6 +107,10 @@ using AnyInquiry =
 
 // How a connection begins, for the side that says `ours`. A client with cluster 0 takes any.
 net::Greeting GreetingOf(const net::Hello& ours);
+namespace detail {
+// As GreetingOf, for a server that reads calls of up to `call_bytes_max`.
+net::Greeting GreetingOfServer(const net::Hello& ours, std::size_t call_bytes_max);
+}  // namespace detail
 // A connection that may carry the largest reply.
 net::ConnectionOptions ClientConnectionOptions();
 

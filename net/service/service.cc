@@ -8,6 +8,7 @@
 
 #include "net/service/admin.h"
 #include "net/service/server/admission.h"
+#include "net/service/server/call_size.h"
 #include "net/service/server/running_server.h"
 #include "net/service/shortage.h"
 #include "net/tls/early_certificate.h"
@@ -107,6 +108,7 @@ Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options, c
   own.log = detail::WithoutExceptions(options.log);
   own.io = options.io;
   own.on_session = options.on_session;
+  own.call_bytes_max = detail::CallBytesMax(options, setup.alpha);
   own.near_port = service->server_->near_port();
   if (Status opened = service->Open(own, setup.cluster); !opened.ok()) return opened;
   service->server_->Start(

@@ -5,6 +5,7 @@
 
 #include "net/service/admin/forked_state.h"
 #include "net/streams/listening_socket.h"
+#include "paxos/core/promise_size.h"
 #include "paxos/health.h"
 #include "storage/data_directory.h"
 #include "storage/journal/replay.h"
@@ -59,6 +60,12 @@ net::TcpTransportOptions TransportOf(const ShellOptions& options,
   transport.witnessed = witnessed.durable;
   transport.witnessed_serials = witnessed.serials;
   return transport;
+}
+
+// A cluster cannot change its alpha, so this must not keep its servers from starting.
+void WarnOfLargePromises(const ReplicaOptions& replica, const ShellOptions& shell) {
+  const Status fits = paxos::detail::CheckPromiseFits(replica, shell.transport.message_bytes_max);
+  if (!fits.ok()) shell.log(Severity::kWarning, fits.message());
 }
 
 }  // namespace
@@ -120,6 +127,7 @@ Status Shell::Start(SessionServer& sessions, net::NodeLoop& loop) {
   Status replayed = sessions.Start(net::Now(), ProgressOf("replayed", options_.log));
   // The node must know what was witnessed before a founder can ask whether it has run before.
   if (replayed.ok()) FollowWitness(net::Now());
+  if (replayed.ok()) WarnOfLargePromises(sessions.node().replica().options(), options_);
   if (replayed.ok()) replayed = CheckCanHeal();
   return replayed.ok() ? CheckCanRecover() : replayed;
 }

@@ -51,7 +51,7 @@ Caller::Caller(net::Runtime& runtime, const ClientOptions& options,
                const SessionClientOptions& calls)
     : runtime_(runtime),
       options_(options),
-      calls_(calls, {.payload_bytes_max = kRequestBytesMax,
+      calls_(calls, {.payload_bytes_max = std::min(options.call_bytes_max, kReplyBytesMax),
                      .executed_refusal = kCallTookEffect,
                      .sent_bytes_max = kSentBytesMax}),
       connection_(

@@ -5,6 +5,7 @@
 #include "net/service/admin.h"
 #include "net/service/client/inquiries.h"
 #include "net/service/names.h"
+#include "net/service/server/call_size.h"
 #include "net/service/server/history.h"
 #include "net/service/server/server.h"
 #include "storage/making.h"
@@ -173,6 +174,7 @@ Result<Setup> detail::PrepareToFound(const ServiceOptions& options, const Foundi
         .WithReason(ErrorReason::kExists)
         .WithoutEffect();
   }
+  if (Status fits = CheckCallSize(options); !fits.ok() && !found) return fits;
   if (const auto tls = LoadTlsOf(options, *setup); !tls) return tls.error();
   return setup;
 }

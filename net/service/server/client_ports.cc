@@ -118,7 +118,8 @@ Status ClientPorts::Open(net::Runtime& runtime, const net::Address& address, Clu
                          .cluster = cluster,
                          .node = self,
                          .levels = {.machine = detail::kTiesServiceLevel}};
-  return clients_.Open(runtime, options, GreetingOf(hello)).Annotate("the address for clients");
+  return clients_.Open(runtime, options, detail::GreetingOfServer(hello, call_bytes_max_))
+      .Annotate("the address for clients");
 }
 
 bool ClientPorts::Send(const Asker& to, const std::string& response) {

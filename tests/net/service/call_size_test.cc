@@ -1,0 +1,58 @@
+#include "tests/net/service/cluster.h"
+
+namespace paxos::service::call_size_test {
+namespace {
+
+constexpr std::size_t kMebibyte = std::size_t{1} << 20;
+
+class CallSizeTest : public ServiceCluster {
+ protected:
+  CallSizeTest() {
+    other_ = [](std::string_view call) { return std::to_string(call.size()); };
+  }
+  void AskForCallsOf(std::size_t bytes, std::uint32_t alpha) {
+    options_.tuning.replica.batch_bytes_max = 2 * bytes;
+    options_.tuning.replica.alpha = alpha;
+  }
+};
+
+TEST_F(CallSizeTest, EachServerTakesCallsOfHalfABatch) {
+  AskForCallsOf(kMebibyte, 15);
+  Found("abc");
+  for (const auto& [name, service] : services_) {
+    EXPECT_EQ(service->Call(std::string(kMebibyte, 'x')).get().value_or(""), "1048576");
+    EXPECT_TRUE(Says(MessageOf(service->Call(std::string(kMebibyte + 1, 'x')).get()), "1048576"));
+  }
+  EXPECT_FALSE(Says(lines_.text(), "Promise"));
+}
+
+TEST_F(CallSizeTest, AClientSendsLargerCallsOnlyIfItIsToldTo) {
+  AskForCallsOf(4 * kMebibyte, 3);
+  Found("a");
+  const std::string call(4 * kMebibyte, 'x');
+  EXPECT_TRUE(Says(MessageOf(ClientOf('a')->Call(call).get()), "the limit is 131072"));
+  const auto client = *Client::Make(
+      {.servers = ClientAddress('a'), .timeout = kPatience, .call_bytes_max = call.size()});
+  EXPECT_EQ(client->Call(call).get().value_or(""), "4194304");
+  EXPECT_EQ(client->Ask(call).get().value_or(""), "4194304");
+}
+
+TEST_F(CallSizeTest, P3_InitNamesTheAlphaThatWouldDo) {
+  AskForCallsOf(kMebibyte, 16);
+  const Status made = Service::Init(OptionsOf('a'), FoundingOf('a', "a"));
+  EXPECT_EQ(made.code(), ErrorCode::kInvalidArgument);
+  EXPECT_TRUE(Says(made.message(), "an alpha of 15 or less would do"));
+}
+
+TEST_F(CallSizeTest, AnExistingClusterWhoseAlphaIsTooLargeWarnsAndKeepsItsCallSize) {
+  ASSERT_EQ(Service::Init(OptionsOf('a'), FoundingOf('a', "a")), Status::Ok());
+  AskForCallsOf(kMebibyte, 64);
+  EXPECT_EQ(Service::Init(OptionsOf('a'), FoundingOf('a', "a")).reason(), ErrorReason::kExists);
+  Start('a');
+  EXPECT_TRUE(lines_.Await("an alpha of 15 or less would do"));
+  EXPECT_EQ(services_['a']->Call("small").get().value_or(""), "5");
+  EXPECT_TRUE(Says(MessageOf(services_['a']->Call(std::string(kMebibyte, 'x')).get()), "131072"));
+}
+
+}  // namespace
+}  // namespace paxos::service::call_size_test
