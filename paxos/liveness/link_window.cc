@@ -32,6 +32,10 @@ bool LinkWindow::IsLate(const WindowBounds& bounds, Duration time) const {
   return round_trip_ != Duration{} && time > Goal(bounds);
 }
 
+std::uint64_t LinkWindow::DeliveredIn(const WindowBounds& bounds, Duration time) const {
+  return BytesIn(time, bytes(bounds), Goal(bounds));
+}
+
 void LinkWindow::OnRoundTrip(const WindowBounds& bounds, Duration time) {
   time = AsMeasured(time);
   if (time < round_trip_ && bytes_ > bounds.usual_bytes)
@@ -48,6 +52,7 @@ void LinkWindow::OnAnswer(const WindowBounds& bounds, std::uint64_t bytes, Durat
   if (!is_near) fitting = std::max(fitting, BytesIn(2 * round_trip_, bytes, time));
   if (!IsLate(bounds, time)) fitting = std::max(fitting, this->bytes(bounds));
   bytes_ = std::min(std::max(fitting, bounds.bytes_min()), bounds.bytes_max);
+  has_queue_ = time - round_trip_ > (Goal(bounds) - round_trip_) / 4;
 }
 
 }  // namespace paxos::detail

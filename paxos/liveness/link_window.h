@@ -44,10 +44,16 @@ class LinkWindow {
   // Whether an answer that took `time` would shrink the window.
   [[nodiscard]] bool IsLate(const WindowBounds& bounds, Duration time) const;
 
+  // The last answer has waited in a queue, so the link carries no more than was measured.
+  [[nodiscard]] bool has_queue() const { return has_queue_; }
+  // What the link delivers in `time` while the window is full.
+  [[nodiscard]] std::uint64_t DeliveredIn(const WindowBounds& bounds, Duration time) const;
+
   friend bool operator==(const LinkWindow&, const LinkWindow&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, LinkWindow& w, unsigned /*version*/) {
-    ar& Named("link_bytes", w.bytes_) & Named("round_trip", w.round_trip_);
+    ar& Named("link_bytes", w.bytes_) & Named("round_trip", w.round_trip_) &
+        Named("has_queue", w.has_queue_);
   }
 
  private:
@@ -55,6 +61,7 @@ class LinkWindow {
 
   std::uint64_t bytes_ = 0;  // 0: not measured
   Duration round_trip_{};    // 0: not measured
+  bool has_queue_ = false;
 };
 
 }  // namespace paxos::detail

@@ -84,6 +84,19 @@ bool Leadership::HasNearQuorum(const ReplicaView& view) const {
   });
 }
 
+// Large commands are refused at half the wait, which leaves the rest to small ones. The queue stays
+// short, so no command needs to overtake another, and no Tick can pass a renewal [T1].
+bool Leadership::HasLongQueue(const ReplicaView& view, std::size_t command_bytes) const {
+  const WindowBounds bounds = BoundsOfAccepts(view.options);
+  const std::uint64_t window = accept_window.bytes(bounds);
+  if (window >= bounds.usual_bytes && (!accept_window.has_queue() || HasNearQuorum(view)))
+    return false;
+  const std::uint64_t for_large =
+      std::max(window, accept_window.DeliveredIn(bounds, view.options.backlog_wait_max / 2));
+  const bool is_small = command_bytes <= view.options.batch_bytes_max / 256;
+  return view.proposer.bytes_held() > (is_small ? 2 * for_large : for_large);
+}
+
 // Followers vote faster than they apply. Without this, a quick leader would leave all its possible
 // successors with minutes of work.
 bool Leadership::PushesBack(const ReplicaView& view, Urgency urgency) const {

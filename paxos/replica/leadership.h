@@ -36,6 +36,8 @@ struct Leadership {
   void OnPings(const ReplicaView& view, NodeId peer);
   // The state machines lag too far for another such command (liveness/own_machine.h).
   [[nodiscard]] bool PushesBack(const ReplicaView& view, Urgency urgency) const;
+  // The links are full, and a user's command of so many bytes would wait too long for them.
+  [[nodiscard]] bool HasLongQueue(const ReplicaView& view, std::size_t command_bytes) const;
   // A quorum has just accepted `slot`, which measures the links for `accept_window`.
   void OnChosen(const ReplicaView& view, Slot slot);
   // A quorum answers heartbeats promptly.

@@ -142,6 +142,8 @@ void Replica::Propose(Instant now, ProposalId id, Command command, Urgency urgen
   if (IsReserved(command)) return RefuseProposal(id, Refusal::kTooLarge);
   if (!IsLeading()) return RefuseProposal(id, Refusal::kNotLeader);
   if (leadership_->PushesBack(view(), urgency)) return RefuseProposal(id, Refusal::kOverloaded);
+  if (urgency == Urgency::kUser && leadership_->HasLongQueue(view(), command.size()))
+    return RefuseProposal(id, Refusal::kOverloaded);
   const std::uint64_t reserve = urgency == Urgency::kUser ? 0 : options_.log_bytes_max / 16;
   const std::uint64_t bytes = learner_.log_bytes() + proposer_.bytes_held() + command.size();
   if (bytes > options_.log_bytes_max + reserve) return RefuseProposal(id, Refusal::kOverloaded);

@@ -14,6 +14,7 @@ namespace paxos::sim::detail {
 namespace {
 
 constexpr std::uint64_t kLoadCommandBytes = 1000;
+constexpr std::size_t kSmallCommandBytes = 12;
 
 Swarm ScaledDown(const Swarm& given) {
   constexpr std::size_t kScale = 64;
@@ -68,7 +69,12 @@ class FarRun final : private SmallWorld {
     forbids_copies_ = is_streams_;
     Load(seconds{5});
     heartbeat_delay_max_ = milliseconds{200} + 4 * per_command;
-    const std::uint64_t chosen = Load(seconds{5});
+    judges_waits_ = true;
+    std::uint64_t chosen = 0;
+    for (int i = 0; i < 5; ++i) {
+      Propose(kSmallCommandBytes);
+      chosen += Load(seconds{1}) - 1;
+    }
     PAXOS_CHECK("INV-44", chosen >= 4 * commands_per_second, chosen, commands_per_second);
   }
 
@@ -113,17 +119,21 @@ class FarRun final : private SmallWorld {
     }
   }
 
+  void Propose(std::size_t bytes) {
+    std::string command = ShortText(++last_command_);
+    command.resize(bytes, ' ');
+    if (judges_waits_) proposed_[last_command_] = {now(), bytes};
+    leader_->Do(
+        [&](Program& program, Instant at) { program.node().Propose(at, last_command_, command); });
+  }
+
   // Returns how many commands were chosen meanwhile.
   std::uint64_t Load(Duration time) {
     const LogPosition& position = leader_->replica()->learner().position();
     const CommandIndex before = position.last_index;
     for (const Time end = now() + time; now() < end; Pass(between_commands_)) {
       PAXOS_CHECK("INV-44", leader_->IsLeading(), leader_->id());
-      leader_->Do([this](Program& program, Instant at) {
-        std::string command = ShortText(++last_command_);
-        command.resize(kLoadCommandBytes - 50, ' ');  // the rest is for the entry and its message
-        program.node().Propose(at, last_command_, std::move(command));
-      });
+      Propose(kLoadCommandBytes - 50);  // the rest is for the entry and its message
     }
     return position.last_index - before;
   }
@@ -152,6 +162,21 @@ class FarRun final : private SmallWorld {
     PAXOS_CHECK("INV-44", delay <= heartbeat_delay_max_, envelope, delay, heartbeat_delay_max_);
   }
 
+  void OnOutcome(NodeId /*node*/, const Done& outcome) override {
+    const auto* refused = std::get_if<NeverProposed>(&outcome);
+    if (refused != nullptr && proposed_.contains(refused->id))
+      PAXOS_CHECK("INV-44", proposed_.at(refused->id).bytes > kSmallCommandBytes, outcome);
+    const auto* chosen = std::get_if<ProposalChosen>(&outcome);
+    if (chosen == nullptr || !proposed_.contains(chosen->id)) return;
+    const Duration wait = now() - proposed_.at(chosen->id).when;
+    PAXOS_CHECK("INV-44", wait <= seconds{2}, outcome, wait);
+  }
+
+  struct Proposed {
+    Time when{};
+    std::size_t bytes = 0;
+  };
+
   const bool is_streams_;
   Host* leader_ = nullptr;
   std::vector<Host*> followers_;
@@ -162,6 +187,8 @@ class FarRun final : private SmallWorld {
   std::set<std::pair<NodeId, Slot>> accepts_;
   Duration heartbeat_delay_max_ = Duration::max();
   std::map<std::uint64_t, Time> beats_;  // when each round left
+  bool judges_waits_ = false;
+  std::map<ProposalId, Proposed> proposed_;
 };
 
 }  // namespace

@@ -11,7 +11,8 @@ namespace paxos::sim::detail {
 void RunFarApart(const Swarm& swarm);
 
 // The load is twice what the leader's links carry. They carry mostly new commands, heartbeats wait
-// only briefly, and a stream carries no Accept twice.
+// only briefly, and a stream carries no Accept twice. Whatever the leader takes is chosen within
+// seconds, and it takes all small commands.
 void RunOnNarrowLinks(const Swarm& swarm);
 
 // A distant voter is down for seconds. It closes its gap, from the log or from a snapshot, although

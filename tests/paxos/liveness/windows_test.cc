@@ -61,7 +61,22 @@ TEST_F(WindowsTest, ANarrowLinkShrinksTheWindowAndTheBatches) {
   EXPECT_EQ(SentTo<Accept>(n2).at(0).entry->commands.size(), 2U);
 }
 
-TEST_F(WindowsTest, ASlowDiskDoesNot) {
+TEST_F(WindowsTest, ALongQueueRefusesLargeCommandsFirstAndDutiesNever) {
+  WindowAfterLateVotes(400ms);
+  const auto takes = [this](std::size_t bytes, Urgency urgency) {
+    const std::size_t before = replica_->proposer().bytes_held();
+    replica_->Propose(now_, P(before), std::string(bytes, 'x'), urgency);
+    return replica_->proposer().bytes_held() > before;
+  };
+  for (const std::size_t bytes : {20'000U, 1000U}) {
+    EXPECT_TRUE(takes(bytes, Urgency::kUser));
+    while (takes(bytes, Urgency::kUser)) ASSERT_LT(replica_->proposer().bytes_held(), 2'000'000U);
+  }
+  EXPECT_TRUE(takes(20'000, Urgency::kGivesBack));
+  EXPECT_TRUE(takes(20'000, Urgency::kDuty));
+}
+
+TEST_F(WindowsTest, ASlowDiskShrinksNoWindow) {
   EXPECT_EQ(WindowAfterLateVotes(1ms), 3 * replica_->options().batch_bytes_max);
 }
 
