@@ -67,8 +67,19 @@ void LeaderReads::Abandon(const ReplicaView& view, Outbox& outbox, const Ballot&
     RefuseRead(view, outbox, read, Refusal::kNotLeader);
 }
 
+void ForwardedReads::OnPeerHeard(const ReplicaView& view, NodeId peer) {
+  if (!view.election.MissesLeader(view.now)) return;
+  peer_ = peer;
+  peer_until_ = view.now + std::chrono::seconds{1} + view.options.election_timeout_max;
+}
+
+std::optional<NodeId> ForwardedReads::WhomToAsk(const ReplicaView& view) const {
+  if (const auto leader = view.leader_hint()) return leader;
+  return view.now < peer_until_ ? peer_ : std::nullopt;
+}
+
 void ForwardedReads::Ask(const ReplicaView& view, Outbox& outbox, ReadId id) {
-  const auto leader = view.leader_hint();
+  const auto leader = WhomToAsk(view);
   if (!leader) return RefuseOwnRead(view, outbox, id, Refusal::kNotLeader);
   if (riders_.size() + rider_count_ >= view.options.reads_max)
     return RefuseOwnRead(view, outbox, id, Refusal::kOverloaded);
@@ -115,6 +126,7 @@ bool ForwardedReads::OnAnswer(const ReplicaView& view, Outbox& outbox, const Rea
     answer_time_ = view.now - timed_since_;
   }
   if (answer.slot) return waiting_.OnAnswer(id, *answer.slot);
+  peer_.reset();
   if (waiting_.Forget(id)) RefuseBatchOf(view, outbox, id);
   return false;
 }

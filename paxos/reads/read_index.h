@@ -1,6 +1,7 @@
 // The two ends of a linearizable read [R1]. The leader names a slot that the read must see, after a
 // round of heartbeats (read_rounds.h) or at once under a lease (read_lease.h). Any other node asks
-// the leader for that slot, and waits until it has delivered it.
+// the leader for that slot, and waits until it has delivered it. A node that hears no leader asks a
+// peer, which may hear one (passed_reads.h).
 #pragma once
 
 #include <cstddef>
@@ -68,6 +69,11 @@ class ForwardedReads {
   explicit ForwardedReads(const ReplicaOptions& options) : waiting_(options) {}
 
   void Ask(const ReplicaView& view, Outbox& outbox, ReadId id);
+  // `peer` has told its chosen prefix, as all do each second, and at once if they have refused this
+  // node's pre-vote for the sake of a leader.
+  void OnPeerHeard(const ReplicaView& view, NodeId peer);
+  // The leader, or else a peer that was heard lately and has not refused. None: reads are refused.
+  [[nodiscard]] std::optional<NodeId> WhomToAsk(const ReplicaView& view) const;
   // The leader's answer to a question of this process. True: a read waits for the slot in it.
   bool OnAnswer(const ReplicaView& view, Outbox& outbox, const ReadIndex& answer);
   void OnDelivered(Outbox& outbox, Slot delivered);
@@ -80,7 +86,7 @@ class ForwardedReads {
   friend void serialize(Archive& ar, ForwardedReads& f, unsigned /*version*/) {
     ar& Named("follower_reads", f.waiting_) & Named("timed", f.timed_) &
         Named("timed_since", f.timed_since_) & Named("answer_time", f.answer_time_) &
-        Named("riders", f.riders_);
+        Named("riders", f.riders_) & Named("peer", f.peer_) & Named("peer_until", f.peer_until_);
   }
 
  private:
@@ -99,6 +105,8 @@ class ForwardedReads {
   std::optional<ReadId> timed_;
   Instant timed_since_{};
   Duration answer_time_{};
+  std::optional<NodeId> peer_;
+  Instant peer_until_{};
 };
 
 }  // namespace paxos::detail

@@ -46,6 +46,7 @@ Replica::Replica(const ReplicaOptions& options, const DurableState& durable, Ins
       peers_(options),
       log_(options, durable, learner_.log_bytes()),
       forwarded_reads_(options),
+      passed_reads_(options),
       grants_(options, durable, now),
       upgrade_(options, durable),
       reply_checks_(options),
@@ -776,22 +777,25 @@ void Replica::ServeReads() {
 
 void Replica::AnswerReadsUpToPrefix() {
   forwarded_reads_.OnDelivered(outbox_, learner_.delivered());
+  passed_reads_.OnDelivered(view(), outbox_, learner_.delivered());
   if (IsLeading()) leadership_->reads.AnswerConfirmed(view(), outbox_);
 }
 
 void Replica::On(NodeId from, const AskReadIndex& message) {
   const ReadAsked read{from, message.read};
-  if (!IsLeading()) return detail::RefuseRead(view(), outbox_, read, Refusal::kNotLeader);
+  if (!IsLeading()) return passed_reads_.Pass(view(), outbox_, read);
   leadership_->reads.Ask(view(), outbox_, read);
 }
 
 void Replica::On(NodeId from, const ReadIndex& message) {
-  if (message.read.life != options_.life) return;  // asked by an earlier life of this node
+  const bool is_passed = passed_reads_.OnAnswer(view(), outbox_, message);
+  if (!is_passed && message.read.life != options_.life) return;  // asked by an earlier life
   const Slot slot = message.slot.value_or(Slot{});
   if (slot > learner_.prefix()) TakePostponedMark();  // or it would fetch what it has
-  if (is_removed() || !forwarded_reads_.OnAnswer(view(), outbox_, message)) return;
+  if (is_removed() || !(is_passed || forwarded_reads_.OnAnswer(view(), outbox_, message))) return;
   if (slot > learner_.prefix() && !IsLeading()) fetcher_.Want(slot, from);
   forwarded_reads_.OnDelivered(outbox_, learner_.delivered());
+  passed_reads_.OnDelivered(view(), outbox_, learner_.delivered());
 }
 
 void Replica::On(NodeId /*from*/, const ReadLeaseEnd& message) {
@@ -975,6 +979,7 @@ void Replica::On(NodeId from, const ReplyCheck& message) {
       election_.OnLinkDown(now_, from);
     } else if (!doubt_) {
       fetcher_.OnPrefixOfPeer(view(), from, message.log.prefix);
+      forwarded_reads_.OnPeerHeard(view(), from);
     }
     return;
   }

@@ -34,6 +34,7 @@
 #include "paxos/node_status.h"
 #include "paxos/options.h"
 #include "paxos/output.h"
+#include "paxos/reads/passed_reads.h"
 #include "paxos/reads/read_index.h"
 #include "paxos/reads/read_lease.h"
 #include "paxos/replica/leadership.h"
@@ -128,6 +129,10 @@ class Replica {
   // ---- what it is like
   [[nodiscard]] bool IsLeading() const { return leadership_.has_value(); }
   [[nodiscard]] std::optional<NodeId> leader_hint() const { return election_.leader(); }
+  // Internal. It leads, or knows a node that may confirm a read.
+  [[nodiscard]] bool CanAskForReads(Instant now) const {
+    return IsLeading() || forwarded_reads_.WhomToAsk(view(now)).has_value();
+  }
   // [N3] 0 until this node has learned the entry that follows the raise to kInstanceLevel.
   [[nodiscard]] InstanceId instance() const { return learner_.position().instance.id; }
   // The log's time as this leader would stamp it now (T1); nothing unless leading.
@@ -186,10 +191,11 @@ class Replica {
         Named("now", r.now_) & Named("outbox", r.outbox_) & Named("outcomes", r.outcomes_) &
         Named("election", r.election_) & Named("fetcher", r.fetcher_) & Named("peers", r.peers_) &
         Named("handover", r.handover_) & Named("log", r.log_) &
-        Named("forwarded_reads", r.forwarded_reads_) & Named("grants", r.grants_) &
-        Named("reads_by_lease", r.reads_by_lease_) & Named("upgrade", r.upgrade_) &
-        Named("reply_checks", r.reply_checks_) & Named("doubt", r.doubt_) &
-        Named("recovered_in", r.recovered_in_) & Named("machine", r.machine_);
+        Named("forwarded_reads", r.forwarded_reads_) & Named("passed_reads", r.passed_reads_) &
+        Named("grants", r.grants_) & Named("reads_by_lease", r.reads_by_lease_) &
+        Named("upgrade", r.upgrade_) & Named("reply_checks", r.reply_checks_) &
+        Named("doubt", r.doubt_) & Named("recovered_in", r.recovered_in_) &
+        Named("machine", r.machine_);
     if (r.options_.levels.core >= kComparingLevel) ar& Named("log_checks", r.log_checks_);
     if (r.options_.vote_first_commands_min > 0) ar& Named("postponed_mark", r.postponed_mark_);
     if constexpr (Archive::is_loading::value) {
@@ -334,6 +340,7 @@ class Replica {
   detail::Handover handover_;
   detail::StoredLog log_;
   detail::ForwardedReads forwarded_reads_;
+  detail::PassedReads passed_reads_;
   ReadLeaseGrants grants_;
   std::uint64_t reads_by_lease_ = 0;
   Upgrade upgrade_;

@@ -449,10 +449,10 @@ void SessionServer::ReadLocal(Instant now, const Asker& asker, std::optional<Dur
 }
 
 // It needs no timer: as long as there is a leader, each of its heartbeats is a turn on every node.
-// Without a leader it would be refused, so it waits for one.
+// A node without one hears its peers each second. It waits until there is somebody to ask.
 void SessionServer::CheckAge() {
   if (!age_.IsCheckDue(now_) || node_.failed()) return;
-  if (!IsLeading() && !node_.replica().leader_hint()) return;
+  if (!node_.replica().CanAskForReads(now_)) return;
   const ReadId id(requests_.NextId().value());
   age_.OnCheckAsked(now_, id);
   node_.Read(now_, id);

@@ -97,12 +97,13 @@ class FarRun final : private SmallWorld {
   }
 
   void WithOneLinkCut() {
-    const Host& follower = *followers_.front();
+    Host& follower = *followers_.front();
     between_commands_ = milliseconds{50};
     network().Cut(leader_->id(), follower.id());
     if (random().Chance(1, 2)) network().Cut(follower.id(), leader_->id());
     Load(seconds{2});
     for (int i = 0; i < 3; ++i) ExpectToLearn(follower, seconds{2});
+    for (ReadId id{1}; id <= ReadId{3}; ++id) ExpectToRead(follower, id);
   }
 
  private:
@@ -147,6 +148,18 @@ class FarRun final : private SmallWorld {
     PAXOS_CHECK("INV-9", own.starts_with(state), follower.id());
   }
 
+  void ExpectToRead(Host& follower, ReadId id) {
+    const Slot chosen = leader_->replica()->learner().prefix();
+    follower.Do([id](Program& program, Instant at) { program.node().Read(at, id); });
+    Load(milliseconds{700});
+    PAXOS_CHECK("INV-44", last_read_.id == id, follower.id(), id);
+    PAXOS_CHECK("R1", last_read_.slot >= chosen, follower.id(), last_read_.slot, chosen);
+  }
+
+  void OnRead(NodeId /*node*/, const Done& outcome) override {
+    if (const auto* ready = std::get_if<ReadReady>(&outcome)) last_read_ = *ready;
+  }
+
   void OnSend(const Envelope& envelope) override {
     if (const auto* beat = std::get_if<Heartbeat>(&envelope.message)) beats_[beat->round] = now();
     const auto* accept = std::get_if<Accept>(&envelope.message);
@@ -183,6 +196,7 @@ class FarRun final : private SmallWorld {
   Duration between_commands_{};
   ProposalId last_command_{std::uint64_t{1} << 32};  // above those of the SmallWorld
 
+  ReadReady last_read_{};
   bool forbids_copies_ = false;
   std::set<std::pair<NodeId, Slot>> accepts_;
   Duration heartbeat_delay_max_ = Duration::max();

@@ -19,7 +19,8 @@ void RunOnNarrowLinks(const Swarm& swarm);
 // a round trip's load is more than a fetch brings. Then the cluster can do without other voters.
 void RunWithDistantVoter(const Swarm& swarm);
 
-// A follower's link to the leader is cut, in one direction or in both. It goes on learning the log.
+// A follower's link to the leader is cut, in one direction or in both. It goes on learning the log,
+// and making linearizable reads.
 void RunWithOneLinkCut(const Swarm& swarm);
 
 }  // namespace paxos::sim::detail

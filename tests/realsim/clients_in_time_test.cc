@@ -200,5 +200,15 @@ TEST(ClientsInTimeTest, AServiceThatTheLeaderCannotReachGoesOnCalling) {
   });
 }
 
+TEST(ClientsInTimeTest, ADoorThatTheLeaderCannotReachKeepsItsClients) {
+  WithTrio({}, [](Trio& trio) {
+    const Callers callers{&trio.StartDoorClient(trio.follower())};
+    Settle(callers);
+    Trio::Cut(*trio.machines[trio.leader], *trio.machines[trio.follower()]);
+    Pass(10s);
+    CheckGaps(callers, kUntilRelayed);
+  });
+}
+
 }  // namespace
 }  // namespace paxos::sim::os::clients_in_time_test
