@@ -28,12 +28,11 @@ Status ClientListener::Client::OnRelay(std::string_view payload) {
   const auto request = Decode<RelayRequest>(payload);
   if (!request) return request.error().Annotate("relay request");
   if (relay_ != nullptr) return {ErrorCode::kDamaged, "a second relay request"};
-  // A server has no token to show, and without TLS it has no certificate either.
-  const bool is_plain_server = !request->client.empty() && !connection_->is_encrypted();
-  if (!is_plain_server && !IsAdmittedFromAfar())
+  if (request->client.empty() && !IsAdmittedFromAfar())
     return {ErrorCode::kNotPermitted, "it is not relayed, since the leader would not admit it"};
-  auto attempt =
-      listener_->relays_->OnRequest(*connection_, *request, listener_->server_->DescribeLeader());
+  if (!request->client.empty() && connection_->is_encrypted() && !IsStillAMember())
+    return {ErrorCode::kNotPermitted, "only a member may say where a client comes from"};
+  auto attempt = listener_->relays_->OnRequest(*connection_, *request);
   if (!attempt) return attempt.error();
   relay_ = *std::move(attempt);
   return Status::Ok();
@@ -89,7 +88,7 @@ Status ClientListener::Open(Runtime& runtime, const ListenerOptions& options, Gr
   auto listener = Listener::Open(runtime, options, std::move(greeting), *this);
   if (!listener) return listener.error();
   listener_ = *std::move(listener);
-  if (server_ != nullptr) relays_.emplace(runtime, *listener_, options, ours);
+  if (server_ != nullptr) relays_.emplace(runtime, *server_, *listener_, options, ours);
   return Status::Ok();
 }
 

@@ -39,6 +39,8 @@ class ClientListener final : private ListenerEvents {
     virtual bool IsAdmitted() { return false; }
     // Whether the leader would admit it, where it does not count as coming from loopback.
     virtual bool IsAdmittedFromAfar() { return IsAdmitted(); }
+    // False for the certificate of a server that is known to be no member.
+    virtual bool IsStillAMember() { return IsAdmitted(); }
     // It is destroyed next.
     virtual void OnGone() = 0;
 

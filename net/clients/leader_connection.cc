@@ -24,6 +24,8 @@ void LeaderConnection::Open(const Connect& wish) {
   const std::string lookout = lookout_ != nullptr ? lookout_->WhoNames(wish.endpoint) : "";
   const bool follows_hint = client_.link().follows_hint();
   if (!lookout.empty() && !follows_hint) informant_ = lookout;
+  if (!lookout.empty() && lookout == wish.endpoint)
+    lookout_->Leave();  // a new leader needs its places for clients
   const bool may_be_relayed = (follows_hint || !lookout.empty()) && informant_ != wish.endpoint;
   paths_.Open(wish.endpoint, may_be_relayed ? informant_ : "");
 }
@@ -34,9 +36,10 @@ void LeaderConnection::Close() {
 }
 
 Status LeaderConnection::OnConnected(Connection& connection, const Hello& theirs) {
-  silence_ = SilenceWatch(Now() - *std::exchange(dials_since_, std::nullopt));
+  dials_since_.reset();
+  silence_ = SilenceWatch(paths_.connect_time());
+  if (server_ && server_->cluster != theirs.cluster) known_ = {};
   server_ = theirs;
-  known_ = {};
   if (paths_.is_relayed())
     client_.OnRelayedBy(wish_.link, informant_);
   else
@@ -77,8 +80,13 @@ Instant LeaderConnection::EndTurn(Instant now) {
 
 SilenceWatch::Advice LeaderConnection::Advise(Instant now) {
   if (server_ && !TellsOfLeaders(*server_)) return {};
-  if (is_connected()) return silence_.Advise(now, client_.Expect());
-  if (!dials_since_ || !client_.Expect().needs_leader) return {};
+  paxos::detail::Expectation expected = client_.Expect();
+  if (is_connected()) {
+    const bool is_at_follower = known_.leader != NodeId{} && known_.leader != server_->node;
+    if (is_at_follower && !expected.needs_leader) expected.waits = false;  // no news would move it
+    return silence_.Advise(now, expected);
+  }
+  if (!dials_since_ || !expected.needs_leader) return {};
   const Instant due = *dials_since_ + kDialPatience;
   return {.looks_out = now >= due, .next = now >= due ? kNever : due};
 }
@@ -90,8 +98,8 @@ Status LeaderConnection::OnProbeAnswered(std::string_view payload) {
   if (!news) return news.error().Annotate("news of the leader");
   silence_.OnProbeAnswered();
   if (news->leader != server_->node) return Status::Ok();
-  client_.OnBusy(Now(), wish_.link);
-  if (news->ballot >= known_.ballot) known_ = *news;
+  client_.OnLeaderAlive(Now(), wish_.link);
+  if (!IsOutdated(*news)) known_ = *news;
   return Status::Ok();
 }
 
@@ -113,11 +121,18 @@ bool LeaderConnection::IsOfUseAsLookout(const Hello& other) const {
   return other.cluster == server_->cluster && (!is_connected() || other.node != server_->node);
 }
 
-// A server may lag, so only newer news counts. A client without a session may be reading at a
+// A server may lag, or hear only a former leader. The ballot need not rise with a new leader, since
+// a follower that has missed the campaign has promised nothing in it.
+bool LeaderConnection::IsOutdated(const LeaderNews& news) const {
+  return news.ballot < known_.ballot &&
+         !paxos::detail::AreOtherInstances(news.instance, known_.instance);
+}
+
+// A client without a session may be reading at a
 // follower on purpose, and goes only if its own server has lost the lead.
 void LeaderConnection::OnNews(const LeaderNews& news, const std::string& from) {
   if (paxos::detail::AreOtherInstances(news.instance, client_.instance())) return;
-  if (news.ballot < known_.ballot || news == known_) return;
+  if (IsOutdated(news) || (news == known_ && is_connected())) return;
   const NodeId own = is_connected() ? server_->node : NodeId{};
   const bool has_led = std::exchange(known_, news).leader == own && is_connected();
   if (news.leader == own || news.address.empty()) return;

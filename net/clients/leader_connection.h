@@ -45,6 +45,7 @@ class LeaderConnection final : private ServerConnectionEvents {
   SilenceWatch::Advice Advise(Instant now);
   void LookOut();
   [[nodiscard]] bool IsOfUseAsLookout(const Hello& other) const;
+  [[nodiscard]] bool IsOutdated(const paxos::detail::LeaderNews& news) const;
   Status OnProbeAnswered(std::string_view payload);
   void OnNews(const paxos::detail::LeaderNews& news, const std::string& from);
 
@@ -65,7 +66,7 @@ class LeaderConnection final : private ServerConnectionEvents {
   std::optional<Instant> dials_since_;
   std::optional<Hello> server_;        // that was reached last
   std::string informant_;              // the address of the server that has spoken last
-  paxos::detail::LeaderNews known_{};  // the newest since that server was reached
+  paxos::detail::LeaderNews known_{};  // the newest
 };
 
 }  // namespace paxos::net::detail

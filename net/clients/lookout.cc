@@ -10,6 +10,8 @@ namespace {
 
 // So a client whose calls wait now and then does not connect each time.
 constexpr Duration kKeptUnwanted = std::chrono::seconds{10};
+// An election takes less, so the server is cut off, or does not admit the client.
+constexpr Duration kLeaderlessMax = std::chrono::seconds{2};
 constexpr Duration kBetweenRoundsMin = std::chrono::milliseconds{100};
 constexpr std::uint32_t kPauseDoublingsMax = 7;
 constexpr std::uint32_t kPatienceDoublingsMax = 4;
@@ -38,7 +40,10 @@ void Lookout::Check() {
 }
 
 void Lookout::Reconsider() {
-  if (!connection_.is_connected() || events_.is_of_use(server_)) return;
+  if (connection_.is_connected() && !events_.is_of_use(server_)) Leave();
+}
+
+void Lookout::Leave() {
   tried_ = candidates_.size();
   MoveOn();
 }
@@ -97,9 +102,12 @@ Status Lookout::OnFrame(const Frame& frame) {
   if (frame.type != FrameType::kLeaderNews) return Status::Ok();  // a Service tells of its members
   const auto news = Decode<paxos::detail::LeaderNews>(frame.payload);
   if (!news) return news.error();
-  next_step_.Cancel();
   leader_ = news->address;
-  if (news->leader == NodeId{}) return Status::Ok();
+  if (news->leader == NodeId{}) {
+    next_step_.SetAfter(kLeaderlessMax, [this] { MoveOn(); });
+    return Status::Ok();
+  }
+  next_step_.Cancel();
   rounds_ = 0;
   events_.on_news(*news, candidates_[tried_ - 1]);
   return Status::Ok();

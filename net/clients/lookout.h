@@ -38,6 +38,8 @@ class Lookout final : private ServerConnectionEvents {
   void Check();
   // The client has another server of its own.
   void Reconsider();
+  // Goes to another server.
+  void Leave();
   // The address of its server if that has named `leader` last, and else "".
   [[nodiscard]] std::string WhoNames(const std::string& leader) const;
 
@@ -55,7 +57,7 @@ class Lookout final : private ServerConnectionEvents {
   const ClientAccess& access_;
   const Events events_;
   ServerConnection connection_;
-  Timer next_step_;  // set unless its server has answered, or it is stopped
+  Timer next_step_;  // set unless its server has named a leader, or it is stopped
   Timer stop_;
   bool is_running_ = false;
   Duration patience_{};

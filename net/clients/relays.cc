@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -25,16 +26,16 @@ std::optional<AcceptedSocket> AnswerAndRelease(Connection& connection) {
 
 }  // namespace
 
-Relays::Relays(Runtime& runtime, Listener& listener, const ListenerOptions& options,
-               const Hello& self)
+Relays::Relays(Runtime& runtime, const SessionServer& server, Listener& listener,
+               const ListenerOptions& options, const Hello& self)
     : runtime_(runtime),
+      server_(server),
       listener_(listener),
       self_(self),
       has_tls_(options.tls != nullptr),
       access_(AccessOfServer(options, self.cluster)) {}
 
-Result<Relays::Attempt> Relays::OnRequest(Connection& from, const RelayRequest& request,
-                                          const paxos::detail::LeaderNews& known) {
+Result<Relays::Attempt> Relays::OnRequest(Connection& from, const RelayRequest& request) {
   const auto ended = [](const Status& status) {
     return status.ok() ? Result<Attempt>(Attempt()) : status;
   };
@@ -42,6 +43,7 @@ Result<Relays::Attempt> Relays::OnRequest(Connection& from, const RelayRequest& 
   if (from.channel() != nullptr || !client)
     return Status(ErrorCode::kInvalidArgument, "only a direct connection can be relayed");
   if (!request.client.empty()) return ended(TakeFromServer(from, request.client));
+  const paxos::detail::LeaderNews known = server_.DescribeLeader();
   if (known.address.empty() || request.leader != known.address)
     return NoRelay("this server knows of no leader at that address");
   if (known.leader == self_.node) return ended(GreetAnew(from, *client));  // behind a balancer
@@ -57,7 +59,7 @@ Result<Relays::Attempt> Relays::OnRequest(Connection& from, const RelayRequest& 
   return dial;
 }
 
-// Without TLS anybody can pass for a server, here as at the port for servers.
+// Without TLS, a server is known only by its address. Anybody else keeps its own.
 Status Relays::TakeFromServer(Connection& from, const std::string& client) {
   const Certified who = from.certified().value_or(Certified{});
   const bool is_server =
@@ -65,10 +67,22 @@ Status Relays::TakeFromServer(Connection& from, const std::string& client) {
   if (has_tls_ && !is_server)
     return {ErrorCode::kNotPermitted, "only a server may say where a client comes from"};
   Result<Address> address = ParseAddress(client);
-  if (!address || !IsNumeric(*address))
+  if (address) address->host.resize(std::min(address->host.find('%'), address->host.size()));
+  if (!address || !IsNumeric(*address) || address->host.find('\0') != std::string::npos)
     return {ErrorCode::kDamaged, "a relayed client whose address cannot be read"};
-  if (IsLoopback(*address)) address->host = ParseAddress(from.remote())->host;
+  const std::string own = ParseAddress(from.remote())->host;
+  if (IsLoopback(*address) || (!has_tls_ && !IsHostOfAMember(own))) address->host = own;
   return GreetAnew(from, *address);
+}
+
+bool Relays::IsHostOfAMember(const std::string& host) const {
+  const auto is_on_host = [&host](const std::string& address) {
+    return ParseAddress(address).value_or(Address{}).host == host;
+  };
+  return std::ranges::any_of(
+      server_.node().replica().KnownMembers().members, [&](const MemberInfo& member) {
+        return is_on_host(member.peer_address) || is_on_host(member.client_address);
+      });
 }
 
 Status Relays::GreetAnew(Connection& from, const Address& client) {

@@ -17,27 +17,30 @@
 #include "net/clients/relay_dial.h"
 #include "net/clients/splice.h"
 #include "net/listener.h"
+#include "paxos/session/server.h"
 
 namespace paxos::net::detail {
 
 class Relays {
  public:
-  // `runtime` and `listener` must outlive it. `options` and `self` are the listener's own.
-  Relays(Runtime& runtime, Listener& listener, const ListenerOptions& options, const Hello& self);
+  // All but `options` and `self` must outlive it. Those are the listener's own.
+  Relays(Runtime& runtime, const SessionServer& server, Listener& listener,
+         const ListenerOptions& options, const Hello& self);
 
   // For a client that is admitted, and until it is destroyed, the attempt to relay it.
   using Attempt = std::unique_ptr<RelayDial>;
   // `from` must outlive the attempt, and is closed once that has ended. Null: it has ended. After
   // an error the caller closes `from`.
-  Result<Attempt> OnRequest(Connection& from, const RelayRequest& request,
-                            const paxos::detail::LeaderNews& known);
+  Result<Attempt> OnRequest(Connection& from, const RelayRequest& request);
 
  private:
   Status TakeFromServer(Connection& from, const std::string& client);
+  [[nodiscard]] bool IsHostOfAMember(const std::string& host) const;
   Status GreetAnew(Connection& from, const Address& client);
   void Join(Connection& client, int leader, const std::shared_ptr<void>& place);
 
   Runtime& runtime_;
+  const SessionServer& server_;
   Listener& listener_;
   const Hello self_;
   const bool has_tls_;

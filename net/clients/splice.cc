@@ -8,6 +8,10 @@ namespace {
 // For one read, and for what may wait before the next one. There may be thousands of splices.
 constexpr std::size_t kSplicedBytesMax = 2 * kLongQueueBytes;
 
+// The client's own TCP probes end here, so the path to the server is probed in its place.
+constexpr StreamOptions kToServer{.unacknowledged_max = std::chrono::seconds{5},
+                                  .probe_after = std::chrono::seconds{1}};
+
 }  // namespace
 
 Splice::Splice(Runtime& runtime, std::array<AcceptedSocket, 2> sockets,
@@ -16,7 +20,7 @@ Splice::Splice(Runtime& runtime, std::array<AcceptedSocket, 2> sockets,
   for (std::size_t i = 0; i < sides_.size(); ++i) {
     Side& side = sides_.at(i);
     side.splice = this;
-    side.own = SocketStream::Open(runtime, sockets.at(i).fd, {});
+    side.own = SocketStream::Open(runtime, sockets.at(i).fd, i == 0 ? StreamOptions{} : kToServer);
     side.own->SetHandler(side);
     side.own->LimitReads(kSplicedBytesMax);
     if (sockets.at(i).on_closed) side.own->OnSocketClosed(std::move(sockets.at(i).on_closed));

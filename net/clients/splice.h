@@ -12,7 +12,8 @@ namespace paxos::net::detail {
 
 class Splice {
  public:
-  // Takes both over. `on_end` is called once, from the loop, and may destroy the splice.
+  // Takes both over: the client's, and then the server's. `on_end` is called once, from the loop,
+  // and may destroy the splice.
   Splice(Runtime& runtime, std::array<AcceptedSocket, 2> sockets, std::function<void()> on_end);
   ~Splice();
   Splice(const Splice&) = delete;

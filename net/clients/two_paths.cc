@@ -1,12 +1,17 @@
 #include "net/clients/two_paths.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace paxos::net::detail {
 namespace {
 
-// A relay needs more round trips too, so it wins only if the direct path is broken.
-constexpr Duration kHeadStart = std::chrono::milliseconds{200};
+// A relay needs more round trips too, so it wins only if the direct path is broken. Where servers
+// are far or crowded, the last connection has taken long, and the next direct one will as well.
+Duration HeadStartAfter(Duration connect_time) {
+  using std::chrono::milliseconds;
+  return std::min<Duration>(milliseconds{200} + 2 * connect_time, milliseconds{700});
+}
 
 }  // namespace
 
@@ -15,9 +20,10 @@ TwoPaths::TwoPaths(Runtime& runtime, const ClientAccess& access, ServerConnectio
 
 void TwoPaths::Open(const std::string& endpoint, const std::string& relay) {
   Close();
+  direct_.began = Now();
   endpoint_ = endpoint;
   relay_ = relay;
-  if (!relay_.empty()) relay_timer_.SetAfter(kHeadStart, [this] { AskRelay(); });
+  if (!relay_.empty()) relay_timer_.SetAfter(HeadStartAfter(connect_time_), [this] { AskRelay(); });
   direct_.connection.Open(endpoint, access_.protocol_at(endpoint));
 }
 
@@ -38,6 +44,7 @@ void TwoPaths::EndRelay() {
 // The owner's own time limit for connecting may end it earlier.
 void TwoPaths::AskRelay() {
   has_asked_relay_ = true;
+  relayed_.began = Now();
   const DialOptions options = access_.protocol_at(relay_).dial;
   relay_timer_.SetAfter(2 * options.connect_time_max, [this] {
     relayed_.connection.Close();
@@ -59,6 +66,7 @@ Status TwoPaths::Path::OnConnected(Connection& made, const Hello& theirs) {
   if (Status admitted = paths.access_.LogIn(made, theirs); !admitted.ok()) return admitted;
   (this == &paths.direct_ ? paths.relayed_ : paths.direct_).connection.Close();
   paths.EndRelay();
+  paths.connect_time_ = Now() - began;
   const Status taken = paths.events_.OnConnected(made, theirs);
   if (!taken.ok()) paths.direct_failure_ = taken;
   return taken;

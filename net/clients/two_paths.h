@@ -31,6 +31,8 @@ class TwoPaths {
     return direct_.connection.is_connected() || is_relayed();
   }
   [[nodiscard]] bool is_relayed() const { return relayed_.connection.is_connected(); }
+  // How long the attempt took that has succeeded last.
+  [[nodiscard]] Duration connect_time() const { return connect_time_; }
 
  private:
   struct Path final : ServerConnectionEvents {
@@ -42,6 +44,7 @@ class TwoPaths {
 
     TwoPaths& paths;
     ServerConnection connection;
+    Instant began{};
   };
 
   void AskRelay();
@@ -59,6 +62,7 @@ class TwoPaths {
   Timer relay_timer_{runtime_};  // until the attempt begins, and then until it is given up
   std::unique_ptr<RelayDial> relay_dial_;
   bool has_asked_relay_ = false;
+  Duration connect_time_{};
   std::optional<Status> direct_failure_;
 };
 

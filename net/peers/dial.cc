@@ -151,10 +151,16 @@ void Dial::Attempt::OnConnected() {
   Greet(ConnectionOver(std::exchange(fd_, -1)));
 }
 
+// Its permits are not those of direct dials, which may all be waiting for a broken path.
 void Dial::Attempt::BeginRelayed(int fd) {
-  std::unique_ptr<Connection> connection = ConnectionOver(fd);
-  connection->socket().SetRelayed(address_);
-  Greet(std::move(connection));
+  fd_ = fd;
+  const auto greet = [this] {
+    std::unique_ptr<Connection> connection = ConnectionOver(std::exchange(fd_, -1));
+    connection->socket().SetRelayed(address_);
+    Greet(std::move(connection));
+  };
+  if (tls_ == nullptr) return greet();
+  permit_.emplace(runtime_, detail::RelayedRemote(address_), greet);
 }
 
 std::unique_ptr<Connection> Dial::Attempt::ConnectionOver(int fd) {

@@ -419,7 +419,7 @@ void SessionClient::OnDeadline(Instant now, CallId id) {
     return;
   }
   // A busy server would still run the question, and may hang in it.
-  const bool leaves = now < retries_.busy_until() && calls_.OldestSentQuestion() == id;
+  const bool leaves = now < retries_.machine_busy_until() && calls_.OldestSentQuestion() == id;
   calls_.Remove(id);
   if (leaves) {
     LeaveServer(now);

@@ -155,6 +155,10 @@ class SessionClient {
   // ---- internal, for net::detail::LeaderConnection
   [[nodiscard]] const ClientLink& link() const { return link_; }
   [[nodiscard]] detail::Expectation Expect() const;
+  // The server has answered a probe, and leads. As after OnBusy, no call times out for a while.
+  void OnLeaderAlive(Instant now, LinkId link) {
+    if (link_.IsUp() && link_.IsCurrent(link)) retries_.OnAlive(now);
+  }
   // The server has given no sign of life for Expectation::patience.
   void OnSilent(Instant now, LinkId link);
   // Another server has named the leader. False: the client is there already, or on its way.

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "net/clients/port_protocol.h"
 #include "net/frame_batch.h"
 #include "net/hello.h"
 #include "paxos/core/message.h"
@@ -139,6 +140,14 @@ TEST(TiesGoldenTest, TheRequestAndTheNoticeKeepTheirBytes) {
   golden::ExpectPinned(
       "net", "Ties.Notice", FrameType::kClientResponse,
       SessionResponse{kTieRequest, CommandResult{paxos::detail::InstanceNotice(InstanceId(77))}});
+}
+
+TEST(GoldenTest, NewsOfTheLeaderAndRelays) {
+  golden::ExpectPinned(
+      "net", "LeaderNews", FrameType::kLeaderNews,
+      paxos::detail::LeaderNews{InstanceId(77), kBallot, NodeId(2), "10.0.0.2:7201"});
+  golden::ExpectPinned("net", "RelayRequest", FrameType::kRelay,
+                       detail::RelayRequest{"10.0.0.2:7201", "10.0.0.9:40312"});
 }
 
 TEST(GoldenTest, MessagesAboutMembers) {

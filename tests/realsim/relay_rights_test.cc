@@ -144,6 +144,25 @@ TEST(RelayRightsTest, OnlyAServerSaysWhereAClientComesFromAndNeverFromLoopback) 
   });
 }
 
+TEST(RelayRightsTest, WithoutTlsAClientCannotChooseItsAddress) {
+  WithTrio({.flags = {"--clients-per-address-max", "3"}}, [](Trio& trio) {
+    const std::string leader = Trio::AddressOf(trio.leader);
+    Expect(*trio.clients, "not relayed", [&] {
+      return ByHand({}).Ask(leader, {leader, std::string("10.9.9.9\0\n:1", 12)});
+    });
+    Expect(*trio.clients, "greeted 3", [&] {
+      std::deque<ByHand> kept;
+      int greeted = 0;
+      for (int i = 1; i <= 5; ++i) {
+        ByHand& client = kept.emplace_back(lockservice::ClientIdentity{});
+        greeted +=
+            client.Ask(leader, {leader, "10.9.9." + std::to_string(i) + ":1"}) == "greeted" ? 1 : 0;
+      }
+      return "greeted " + std::to_string(greeted);
+    });
+  });
+}
+
 TEST(RelayRightsTest, AServerRelaysOnlyToTheLeaderAndOnlyOverOneHop) {
   WithTrio({}, [](Trio& trio) {
     const std::string relay = Trio::AddressOf(trio.follower());

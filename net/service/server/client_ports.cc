@@ -80,6 +80,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   }
 
   bool IsAdmitted() override { return is_known_; }
+  bool IsStillAMember() override { return is_known_ && IsAdmin(); }
   void OnGone() override { owner_.events_.OnClientGone(id()); }
 
   ClientPorts& owner_;

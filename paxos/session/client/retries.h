@@ -26,8 +26,11 @@ class Retries {
   // How long a leader with the default options may hold back the answer to a keep-alive (S03).
   static Duration GatheringFor(Duration ttl);
   // The server says that it is working on what it owes, and is not left until busy_until.
-  void OnBusy(Instant now) { busy_until_ = now + answer_timeout_; }
-  void OnConnectionEnded() { busy_until_ = Instant::min(); }
+  void OnBusy(Instant now) { machine_busy_until_ = busy_until_ = now + answer_timeout_; }
+  // It only says that it has got the requests, and nothing of its state machine.
+  void OnAlive(Instant now) { busy_until_ = now + answer_timeout_; }
+  void OnConnectionEnded() { machine_busy_until_ = busy_until_ = Instant::min(); }
+  [[nodiscard]] Instant machine_busy_until() const { return machine_busy_until_; }
   [[nodiscard]] Instant busy_until() const { return busy_until_; }
 
   // ---- the rests of long calls
@@ -43,6 +46,7 @@ class Retries {
   Duration backoff_max_;
   std::uint64_t window_;
   Instant busy_until_ = Instant::min();
+  Instant machine_busy_until_ = Instant::min();
 };
 
 }  // namespace paxos::detail
