@@ -16,6 +16,10 @@ Status ClientListener::Client::OnFrame(Connection& /*connection*/, const Frame& 
   return {ErrorCode::kDamaged, "a frame that is no request"};
 }
 
+void ClientListener::Client::ReadRequestsOf(std::uint32_t bytes_max) {
+  connection_->Admit(FrameLimits(listener_->limits_).SetCap(FrameType::kClientRequest, bytes_max));
+}
+
 Status ClientListener::Client::OnLeaderAsked() {
   follows_leader_ = IsAdmitted();
   connection_->Send(
@@ -85,6 +89,7 @@ Status ClientListener::Open(Runtime& runtime, const ListenerOptions& options, Gr
     greeting.ours = [ours] { return ours; };
     AllowPortFrames(greeting.limits);
   }
+  limits_ = greeting.limits;
   auto listener = Listener::Open(runtime, options, std::move(greeting), *this);
   if (!listener) return listener.error();
   listener_ = *std::move(listener);

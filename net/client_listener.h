@@ -25,6 +25,8 @@ class ClientListener final : private ListenerEvents {
     [[nodiscard]] ConnectionId id() const { return id_; }
     [[nodiscard]] Connection& connection() const { return *connection_; }
     [[nodiscard]] bool makes_backup() const { return makes_backup_; }
+    // In place of the cap that the port's greeting has.
+    void ReadRequestsOf(std::uint32_t bytes_max);
 
    private:
     friend class ClientListener;
@@ -101,6 +103,7 @@ class ClientListener final : private ListenerEvents {
   News cut_off_{std::chrono::hours{1}};
   const SessionServer* server_ = nullptr;
   NodeId leader_{};  // that was told last
+  FrameLimits limits_{};
   std::unique_ptr<Listener> listener_;
   std::optional<Relays> relays_;
   ConnectionId last_connection_{};

@@ -99,8 +99,8 @@ struct TcpTransportOptions {
   std::uint64_t seed = 0;
   std::uint64_t start_nonce = 0;
 
-  // Queued bytes per peer that the socket has not taken yet; more is dropped. Holds the window of
-  // a leader many times over.
+  // Queued bytes per peer that the socket has not taken yet; more is dropped. Holds a window of
+  // Accepts and one of fetched entries.
   std::size_t queue_bytes_max = std::size_t{8} << 20;
 
   // The largest message, the same on all nodes; a larger one is dropped. Nearly all are far below,

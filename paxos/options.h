@@ -82,8 +82,9 @@ struct ReplicaOptions {
 
   // The most that is under way on a link: encoded bytes of all slots in flight, or of the answers
   // that a lagging node awaits. Below this, each window follows what its link is measured to carry.
-  // A lagging node holds up to four times as much in memory, of entries that have come early.
-  std::size_t window_bytes_max = 8 * 1024 * 1024;
+  // The parts of a snapshot may take twice as much. A lagging node holds up to four times as much
+  // in memory, of entries that have come early.
+  std::size_t window_bytes_max = 4 * 1024 * 1024;
 
   // Commands waiting for the window; more are refused (kOverloaded).
   std::size_t pending_bytes_max = 8 * 1024 * 1024;

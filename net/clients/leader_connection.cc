@@ -28,9 +28,11 @@ void LeaderConnection::Open(const Connect& wish) {
     lookout_->Leave();  // a new leader needs its places for clients
   const bool may_be_relayed = (follows_hint || !lookout.empty()) && informant_ != wish.endpoint;
   paths_.Open(wish.endpoint, may_be_relayed ? informant_ : "");
+  if (may_be_relayed && wish.endpoint == silent_ && dials_since_) paths_.HurryRelay(informant_);
 }
 
 void LeaderConnection::Close() {
+  if (is_connected() && silence_.is_probing()) silent_ = wish_.endpoint;
   paths_.Close();
   dials_since_.reset();
 }
@@ -40,6 +42,7 @@ Status LeaderConnection::OnConnected(Connection& connection, const Hello& theirs
   silence_ = SilenceWatch(paths_.connect_time());
   if (server_ && server_->cluster != theirs.cluster) known_ = {};
   server_ = theirs;
+  if (wish_.endpoint == silent_ && !paths_.is_relayed()) silent_.clear();
   if (paths_.is_relayed())
     client_.OnRelayedBy(wish_.link, informant_);
   else
@@ -86,7 +89,7 @@ SilenceWatch::Advice LeaderConnection::Advise(Instant now) {
     if (is_at_follower && !expected.needs_leader) expected.waits = false;  // no news would move it
     return silence_.Advise(now, expected);
   }
-  if (!dials_since_ || !expected.needs_leader) return {};
+  if (!dials_since_) return {};
   const Instant due = *dials_since_ + kDialPatience;
   return {.looks_out = now >= due, .next = now >= due ? kNever : due};
 }
@@ -128,14 +131,18 @@ bool LeaderConnection::IsOutdated(const LeaderNews& news) const {
          !paxos::detail::AreOtherInstances(news.instance, known_.instance);
 }
 
-// A client without a session may be reading at a
-// follower on purpose, and goes only if its own server has lost the lead.
+// A client without a session may be reading at a follower on purpose, and goes only if its own
+// server has lost the lead.
 void LeaderConnection::OnNews(const LeaderNews& news, const std::string& from) {
   if (paxos::detail::AreOtherInstances(news.instance, client_.instance())) return;
   if (IsOutdated(news) || (news == known_ && is_connected())) return;
   const NodeId own = is_connected() ? server_->node : NodeId{};
   const bool has_led = std::exchange(known_, news).leader == own && is_connected();
   if (news.leader == own || news.address.empty()) return;
+  if (dials_since_ && news.address == wish_.endpoint && from != wish_.endpoint) {
+    informant_ = from;
+    return paths_.HurryRelay(from);
+  }
   if (!has_led && !client_.Expect().needs_leader) return;
   if (client_.OnNewLeader(Now(), news.address)) informant_ = from;
 }

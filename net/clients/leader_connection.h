@@ -66,6 +66,7 @@ class LeaderConnection final : private ServerConnectionEvents {
   std::optional<Instant> dials_since_;
   std::optional<Hello> server_;        // that was reached last
   std::string informant_;              // the address of the server that has spoken last
+  std::string silent_;                 // left with a probe unanswered, and not reached since
   paxos::detail::LeaderNews known_{};  // the newest
 };
 

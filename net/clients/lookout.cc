@@ -94,6 +94,7 @@ Status Lookout::OnConnected(Connection& connection, const Hello& theirs) {
   if (Status admitted = access_.LogIn(connection, theirs); !admitted.ok()) return admitted;
   server_ = theirs;
   leader_.clear();
+  has_answered_ = false;
   Ask();
   return Status::Ok();
 }
@@ -103,8 +104,10 @@ Status Lookout::OnFrame(const Frame& frame) {
   const auto news = Decode<paxos::detail::LeaderNews>(frame.payload);
   if (!news) return news.error();
   leader_ = news->address;
+  const bool is_first_answer = !std::exchange(has_answered_, true);
   if (news->leader == NodeId{}) {
-    next_step_.SetAfter(kLeaderlessMax, [this] { MoveOn(); });
+    const bool asks_another = is_first_answer && rounds_ == 0 && tried_ < candidates_.size();
+    next_step_.SetAfter(asks_another ? Duration{} : kLeaderlessMax, [this] { MoveOn(); });
     return Status::Ok();
   }
   next_step_.Cancel();

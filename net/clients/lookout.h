@@ -60,6 +60,7 @@ class Lookout final : private ServerConnectionEvents {
   Timer next_step_;  // set unless its server has named a leader, or it is stopped
   Timer stop_;
   bool is_running_ = false;
+  bool has_answered_ = false;  // on this connection
   Duration patience_{};
   std::vector<std::string> candidates_;
   std::size_t tried_ = 0;     // of these

@@ -31,6 +31,7 @@ struct RelayRequest {
   std::string leader{};
   // Empty from a client. The server that relays says here where it sees the client.
   std::string client{};
+  friend bool operator==(const RelayRequest&, const RelayRequest&) = default;
   friend PAXOS_SERIALIZE(RelayRequest, leader, client);
 };
 

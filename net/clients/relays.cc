@@ -10,9 +10,10 @@ namespace paxos::net::detail {
 namespace {
 
 ClientAccess AccessOfServer(const ListenerOptions& options, ClusterId cluster) {
-  const ClientProtocol protocol{
+  ClientProtocol protocol{
       GreetingOfClient(cluster, {{FrameType::kClientResponse, kFramePayloadBytesMax}}),
       {.tls = options.tls, .falls_back_to_plain = options.admits_plain_from_afar}};
+  protocol.greeting.ours = [cluster] { return Hello{.cluster = cluster}; };  // a Host has many
   return {[protocol](const std::string& /*endpoint*/) { return protocol; }};
 }
 

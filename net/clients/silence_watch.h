@@ -39,6 +39,7 @@ class SilenceWatch {
   // At the end of each turn.
   Advice Advise(Instant now, const paxos::detail::Expectation& expected);
 
+  [[nodiscard]] bool is_probing() const { return is_probing_; }
   [[nodiscard]] Duration step() const { return step_; }
 
  private:

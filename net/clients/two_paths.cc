@@ -27,6 +27,12 @@ void TwoPaths::Open(const std::string& endpoint, const std::string& relay) {
   direct_.connection.Open(endpoint, access_.protocol_at(endpoint));
 }
 
+void TwoPaths::HurryRelay(const std::string& relay) {
+  if (has_asked_relay_) return;
+  relay_ = relay;
+  relay_timer_.SetAfter(Duration{}, [this] { AskRelay(); });
+}
+
 void TwoPaths::Close() {
   direct_.connection.Close();
   relayed_.connection.Close();

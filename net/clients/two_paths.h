@@ -21,6 +21,8 @@ class TwoPaths {
 
   // `relay` is the address of a server that has named `endpoint` as the leader's, or empty.
   void Open(const std::string& endpoint, const std::string& relay);
+  // During a dial whose direct path is in doubt: asks `relay` at once, unless one was asked.
+  void HurryRelay(const std::string& relay);
   void Close();
 
   template <class Payload>

@@ -184,8 +184,8 @@ struct ClientOptions {
   std::shared_ptr<detail::SharedConnections> shared{};
 
   // A larger call or question is refused at once. Raise it to no more than all servers take: half
-  // of their `tuning.replica.batch_bytes_max`, up to 4 MiB. A server closes a connection that
-  // brings more, so such a call would only time out.
+  // of their `tuning.replica.batch_bytes_max`, up to 4 MiB. A server refuses a call that fits none
+  // of its slots. Raise it only when no server runs 0.5, which would close the connection.
   std::size_t call_bytes_max = std::size_t{128} << 10;
 };
 

@@ -27,13 +27,6 @@ net::Greeting GreetingOf(const net::Hello& ours) {
           .limits = limits};
 }
 
-net::Greeting detail::GreetingOfServer(const net::Hello& ours, std::size_t call_bytes_max) {
-  net::Greeting greeting = GreetingOf(ours);
-  greeting.limits.SetCap(FrameType::kClientRequest,
-                         static_cast<std::uint32_t>(call_bytes_max + kFrameMargin));
-  return greeting;
-}
-
 net::ConnectionOptions ClientConnectionOptions() {
   return {.write_bytes_max = 16 * kReplyBytesMax,
           .payload_bytes_max = kReplyBytesMax + kFrameMargin};

@@ -107,10 +107,6 @@ using AnyInquiry =
 
 // How a connection begins, for the side that says `ours`. A client with cluster 0 takes any.
 net::Greeting GreetingOf(const net::Hello& ours);
-namespace detail {
-// As GreetingOf, for a server that reads calls of up to `call_bytes_max`.
-net::Greeting GreetingOfServer(const net::Hello& ours, std::size_t call_bytes_max);
-}  // namespace detail
 // A connection that may carry the largest reply.
 net::ConnectionOptions ClientConnectionOptions();
 

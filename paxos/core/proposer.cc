@@ -121,7 +121,7 @@ std::optional<Refusal> Proposer::Propose(ProposalId id, Command command, Urgency
       queue_bytes_ + bytes > pending_bytes_max_ || queue_.size() >= pending_commands_max_;
   if (is_full && urgency != Urgency::kDuty) return Refusal::kOverloaded;
   queue_bytes_ += bytes;
-  queue_.push_back(Queued{id, std::move(command)});
+  queue_.push_back(Queued{id, std::move(command), urgency == Urgency::kUser});
   return std::nullopt;
 }
 
@@ -148,8 +148,23 @@ void Proposer::LimitWindow(const detail::WindowLimit& limit) {
   Leading& lead = std::get<Leading>(role_);
   lead.window_bytes_limit = limit.bytes;
   lead.batch_bytes_limit = limit.bytes < limit.usual_bytes
-                               ? batch_bytes_max_ * limit.bytes / limit.usual_bytes
+                               ? std::min(batch_bytes_max_, limit.bytes / 3)
                                : batch_bytes_max_;
+}
+
+std::vector<ProposalId> Proposer::Shed(const detail::QueueRoom& room) {
+  std::vector<ProposalId> shed;
+  const std::size_t in_flight = bytes_held() - queue_bytes_;
+  queue_bytes_ = 0;
+  for (Queued& each : std::exchange(queue_, {})) {
+    if (each.is_users && in_flight + queue_bytes_ > room.For(each.command.size())) {
+      shed.push_back(each.id);
+      continue;
+    }
+    queue_bytes_ += EncodedSizeBound(each.command);
+    queue_.push_back(std::move(each));
+  }
+  return shed;
 }
 
 void Proposer::BeginIfIdle(Instant now, Slot prefix) {

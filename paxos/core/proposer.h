@@ -79,6 +79,16 @@ struct WindowLimit {
   std::size_t usual_bytes = 0;
 };
 
+// How many bytes may wait or be in flight ahead of a user's command, while the links are full.
+struct QueueRoom {
+  std::size_t small_bytes_max = 0;
+  std::uint64_t for_large = 0;
+
+  [[nodiscard]] std::uint64_t For(std::size_t command_bytes) const {
+    return command_bytes <= small_bytes_max ? 2 * for_large : for_large;
+  }
+};
+
 }  // namespace detail
 
 // A slot proposed and not yet below the chosen prefix.
@@ -113,6 +123,7 @@ struct Leading {
 struct Queued {
   ProposalId id{};
   Command command{};
+  bool is_users = false;  // Urgency::kUser
   friend bool operator==(const Queued&, const Queued&) = default;
 };
 
@@ -183,6 +194,8 @@ class Proposer {
   // Internal, and only while leading. Commands get slots only within this limit. Batches shrink
   // with a window that is smaller than usual.
   void LimitWindow(const detail::WindowLimit& limit);
+  // Internal. Takes the users' commands out of the queue for which there is no `room`.
+  std::vector<ProposalId> Shed(const detail::QueueRoom& room);
   // When queued commands stop waiting for more, or have stopped; kNever if they do not wait.
   [[nodiscard]] Instant gathering_end() const { return gathering_.end(); }
 
@@ -294,7 +307,7 @@ PAXOS_SERIALIZE(InFlight, entry, votes, sent, resent, callers, bytes_ahead, miss
 PAXOS_SERIALIZE(Leading, ballot, first_slot, last_recovered, next_slot, recovered, window,
                 window_bytes, log_time_then, since, unprepared, window_bytes_limit,
                 batch_bytes_limit);
-PAXOS_SERIALIZE(Queued, id, command);
+PAXOS_SERIALIZE(Queued, id, command, is_users);
 PAXOS_SERIALIZE(SlotCallers, slot, callers);
 
 }  // namespace paxos

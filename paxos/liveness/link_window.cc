@@ -21,7 +21,7 @@ std::uint64_t BytesIn(Duration time, std::uint64_t bytes, Duration per) {
 }  // namespace
 
 std::uint64_t WindowBounds::bytes_min() const {
-  return std::clamp<std::uint64_t>(usual_bytes / 24, 1, std::uint64_t{32} << 10);
+  return std::clamp<std::uint64_t>(usual_bytes / 192, 1, std::uint64_t{4} << 10);
 }
 
 Duration LinkWindow::Goal(const WindowBounds& bounds) const {
@@ -41,6 +41,10 @@ void LinkWindow::OnRoundTrip(const WindowBounds& bounds, Duration time) {
   if (time < round_trip_ && bytes_ > bounds.usual_bytes)
     bytes_ = std::max(bounds.usual_bytes, BytesIn(time, bytes_, round_trip_));
   round_trip_ = time;
+}
+
+void LinkWindow::OnDeliveredInTime(const WindowBounds& bounds, std::uint64_t bytes) {
+  bytes_ = std::max(this->bytes(bounds), std::min(2 * bytes, bounds.usual_bytes));
 }
 
 // A prompt answer never shrinks the window: there may have been little to send. A near link gets no

@@ -16,11 +16,13 @@
 namespace paxos::detail {
 
 struct WindowBounds {
-  // The window before the first measurement, and on a link that is near and wide.
+  // The window on a link that is near and wide.
   std::uint64_t usual_bytes = 0;
   std::uint64_t bytes_max = 0;
   // However near the link is, its queue may be this long.
   Duration queue_time{};
+  // The window before the first measurement.
+  std::uint64_t first_bytes = usual_bytes;
 
   // The smallest window. So few bytes make no queue to speak of.
   [[nodiscard]] std::uint64_t bytes_min() const;
@@ -29,7 +31,7 @@ struct WindowBounds {
 class LinkWindow {
  public:
   [[nodiscard]] std::uint64_t bytes(const WindowBounds& bounds) const {
-    return bytes_ == 0 ? bounds.usual_bytes : bytes_;
+    return bytes_ == 0 ? bounds.first_bytes : bytes_;
   }
 
   // An answer took `time`. When its question left, `bytes` were under way, its own included.
@@ -37,6 +39,8 @@ class LinkWindow {
   // An answer took `time` on an empty link. Without this call the quickest answer counts as the
   // round trip, which would be wrong for ever once the link has become longer.
   void OnRoundTrip(const WindowBounds& bounds, Duration time);
+  // In place of OnAnswer, if the link has delivered `bytes` promptly and something else was slow.
+  void OnDeliveredInTime(const WindowBounds& bounds, std::uint64_t bytes);
   // Whether an answer that took `time` would count as the round trip.
   [[nodiscard]] bool IsQuickest(Duration time) const {
     return round_trip_ == Duration{} || time < round_trip_;

@@ -16,18 +16,24 @@ inline WindowBounds BoundsAround(std::uint64_t usual_bytes, const ReplicaOptions
 }
 
 // While one batch is on the wire and one is synced, a third can fill. Small batches do not make a
-// near link any narrower.
+// near link any narrower. A new leader begins with less: if a burst filled a narrow link with that
+// much, its heartbeats would come too late, and so would those of each successor.
 inline WindowBounds BoundsOfAccepts(const ReplicaOptions& options) {
-  return BoundsAround(std::max(3 * options.batch_bytes_max, options.window_bytes_max / 12),
-                      options);
+  WindowBounds bounds =
+      BoundsAround(std::max(3 * options.batch_bytes_max, options.window_bytes_max / 6), options);
+  bounds.first_bytes = std::min(bounds.usual_bytes, std::uint64_t{64} << 10);
+  return bounds;
 }
 
 inline WindowBounds BoundsOfFetches(const ReplicaOptions& options) {
   return BoundsAround(options.fetch_bytes_max, options);
 }
 
+// Twice as deep, since no parts go to the state machine or into a Promise.
 inline WindowBounds BoundsOfParts(const ReplicaOptions& options) {
-  return BoundsAround(options.snapshot_part_bytes, options);
+  WindowBounds bounds = BoundsAround(options.snapshot_part_bytes, options);
+  bounds.bytes_max *= 2;
+  return bounds;
 }
 
 }  // namespace paxos::detail

@@ -15,10 +15,7 @@ std::uint64_t LifeOfPassedReads(const ReplicaView& view) { return ~view.options.
 
 }  // namespace
 
-// The peer gives its read up by itself, so those that are late are only forgotten here.
 void PassedReads::Pass(const ReplicaView& view, Outbox& outbox, const ReadAsked& read) {
-  if (view.now >= waiting_.next_give_up())
-    for (const ReadId late : waiting_.GiveUp(view.now)) askers_.erase(late);
   const std::optional<NodeId> leader = view.leader_hint();
   if (!leader || *leader == read.by || (read.tag.id.value() & kNotPassedOn) != 0)
     return RefuseRead(view, outbox, read, Refusal::kNotLeader);
@@ -48,6 +45,11 @@ void PassedReads::OnDelivered(const ReplicaView& view, Outbox& outbox, Slot deli
     else
       RefuseRead(view, outbox, read, Refusal::kNotLeader);
   }
+}
+
+// The peer gives its read up by itself, so those that are late are only forgotten here.
+void PassedReads::GiveUp(Instant now) {
+  for (const ReadId late : waiting_.GiveUp(now)) askers_.erase(late);
 }
 
 }  // namespace paxos::detail

@@ -26,6 +26,8 @@ class PassedReads {
   // Any answer to this node. True: a passed read waits for the slot in it.
   bool OnAnswer(const ReplicaView& view, Outbox& outbox, const ReadIndex& answer);
   void OnDelivered(const ReplicaView& view, Outbox& outbox, Slot delivered);
+  void GiveUp(Instant now);
+  [[nodiscard]] Instant next_give_up() const { return waiting_.next_give_up(); }
 
   friend bool operator==(const PassedReads&, const PassedReads&) = default;
   template <class Archive>

@@ -67,15 +67,22 @@ void LeaderReads::Abandon(const ReplicaView& view, Outbox& outbox, const Ballot&
     RefuseRead(view, outbox, read, Refusal::kNotLeader);
 }
 
+// A peer is kept for as long as it answers, since another may hear no leader either.
 void ForwardedReads::OnPeerHeard(const ReplicaView& view, NodeId peer) {
-  if (!view.election.MissesLeader(view.now)) return;
+  const bool has_another = peer_ && peer_ != peer && view.now < peer_until_;
+  if (has_another || !view.election.MissesLeader(view.now)) return;
   peer_ = peer;
+  KeepPeer(view);
+}
+
+void ForwardedReads::KeepPeer(const ReplicaView& view) {
   peer_until_ = view.now + std::chrono::seconds{1} + view.options.election_timeout_max;
 }
 
+// A node that never campaigns keeps its hint of a leader that it has long ceased to hear.
 std::optional<NodeId> ForwardedReads::WhomToAsk(const ReplicaView& view) const {
-  if (const auto leader = view.leader_hint()) return leader;
-  return view.now < peer_until_ ? peer_ : std::nullopt;
+  const bool asks_peer = peer_ && view.now < peer_until_ && view.election.MissesLeader(view.now);
+  return asks_peer ? peer_ : view.leader_hint();
 }
 
 void ForwardedReads::Ask(const ReplicaView& view, Outbox& outbox, ReadId id) {
@@ -125,8 +132,11 @@ bool ForwardedReads::OnAnswer(const ReplicaView& view, Outbox& outbox, const Rea
     timed_.reset();
     answer_time_ = view.now - timed_since_;
   }
-  if (answer.slot) return waiting_.OnAnswer(id, *answer.slot);
-  peer_.reset();
+  if (answer.slot) {
+    if (peer_ && WhomToAsk(view) == peer_) KeepPeer(view);
+    return waiting_.OnAnswer(id, *answer.slot);
+  }
+  ForgetPeer();
   if (waiting_.Forget(id)) RefuseBatchOf(view, outbox, id);
   return false;
 }
@@ -137,7 +147,10 @@ void ForwardedReads::OnDelivered(Outbox& outbox, Slot delivered) {
 }
 
 void ForwardedReads::GiveUp(const ReplicaView& view, Outbox& outbox) {
-  for (const ReadId id : waiting_.GiveUp(view.now)) RefuseBatchOf(view, outbox, id);
+  for (const ReadId id : waiting_.GiveUp(view.now)) {
+    RefuseBatchOf(view, outbox, id);
+    ForgetPeer();
+  }
 }
 
 }  // namespace paxos::detail

@@ -72,6 +72,7 @@ class ForwardedReads {
   // `peer` has told its chosen prefix, as all do each second, and at once if they have refused this
   // node's pre-vote for the sake of a leader.
   void OnPeerHeard(const ReplicaView& view, NodeId peer);
+  void ForgetPeer() { peer_.reset(); }
   // The leader, or else a peer that was heard lately and has not refused. None: reads are refused.
   [[nodiscard]] std::optional<NodeId> WhomToAsk(const ReplicaView& view) const;
   // The leader's answer to a question of this process. True: a read waits for the slot in it.
@@ -90,6 +91,7 @@ class ForwardedReads {
   }
 
  private:
+  void KeepPeer(const ReplicaView& view);
   bool Ride(const Outbox& outbox, NodeId leader, ReadId id);
   // The read and its riders, which wait no longer.
   std::vector<ReadId> TakeBatchOf(ReadId first);

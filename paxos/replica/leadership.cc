@@ -44,6 +44,8 @@ void Leadership::OnAck(const ReplicaView& view, Outbox& outbox, NodeId from,
       far.insert(from);
     else
       far.erase(from);
+    if (from != view.self() && !far.contains(from))
+      last_prompt_beat = std::max(last_prompt_beat, heartbeats.WhenSent(message.round));
   }
   reads.OnAck(from, message.round);
   reads.AnswerConfirmed(view, outbox);
@@ -74,8 +76,11 @@ void Leadership::OnChosen(const ReplicaView& view, Slot slot) {
   const InFlight& flight = view.proposer.leading()->window.at(slot);
   const Duration time = view.now - flight.sent;
   if (flight.bytes_ahead <= bounds.bytes_min()) accept_window.OnRoundTrip(bounds, time);
-  if (accept_window.IsLate(bounds, time) && HasNearQuorum(view)) return;
-  accept_window.OnAnswer(bounds, flight.bytes_ahead + EncodedSizeBound(*flight.entry), time);
+  const std::uint64_t bytes = flight.bytes_ahead + EncodedSizeBound(*flight.entry);
+  if (!accept_window.IsLate(bounds, time) || !HasNearQuorum(view))
+    accept_window.OnAnswer(bounds, bytes, time);
+  else if (last_prompt_beat > flight.sent)
+    accept_window.OnDeliveredInTime(bounds, bytes);
 }
 
 bool Leadership::HasNearQuorum(const ReplicaView& view) const {
@@ -84,17 +89,13 @@ bool Leadership::HasNearQuorum(const ReplicaView& view) const {
   });
 }
 
-// Large commands are refused at half the wait, which leaves the rest to small ones. The queue stays
-// short, so no command needs to overtake another, and no Tick can pass a renewal [T1].
-bool Leadership::HasLongQueue(const ReplicaView& view, std::size_t command_bytes) const {
+std::optional<QueueRoom> Leadership::RoomInQueue(const ReplicaView& view) const {
+  if (!accept_window.has_queue() || HasNearQuorum(view)) return std::nullopt;
   const WindowBounds bounds = BoundsOfAccepts(view.options);
   const std::uint64_t window = accept_window.bytes(bounds);
-  if (window >= bounds.usual_bytes && (!accept_window.has_queue() || HasNearQuorum(view)))
-    return false;
-  const std::uint64_t for_large =
-      std::max(window, accept_window.DeliveredIn(bounds, view.options.backlog_wait_max / 2));
-  const bool is_small = command_bytes <= view.options.batch_bytes_max / 256;
-  return view.proposer.bytes_held() > (is_small ? 2 * for_large : for_large);
+  const Duration wait = view.options.backlog_wait_max / 2;
+  return QueueRoom{.small_bytes_max = view.options.batch_bytes_max / 256,
+                   .for_large = std::max(window, accept_window.DeliveredIn(bounds, wait))};
 }
 
 // Followers vote faster than they apply. Without this, a quick leader would leave all its possible

@@ -18,6 +18,9 @@
 
 namespace paxos::detail {
 
+// Whether the client that sends a command has another one on its way through the log.
+enum class Sender : std::uint8_t { kIdle, kBusy };
+
 struct Leadership {
   explicit Leadership(const ReplicaOptions& options)
       : heartbeats(options), followers(options), reads(options) {}
@@ -36,8 +39,8 @@ struct Leadership {
   void OnPings(const ReplicaView& view, NodeId peer);
   // The state machines lag too far for another such command (liveness/own_machine.h).
   [[nodiscard]] bool PushesBack(const ReplicaView& view, Urgency urgency) const;
-  // The links are full, and a user's command of so many bytes would wait too long for them.
-  [[nodiscard]] bool HasLongQueue(const ReplicaView& view, std::size_t command_bytes) const;
+  // None while the links carry all that comes.
+  [[nodiscard]] std::optional<QueueRoom> RoomInQueue(const ReplicaView& view) const;
   // A quorum has just accepted `slot`, which measures the links for `accept_window`.
   void OnChosen(const ReplicaView& view, Slot slot);
   // A quorum answers heartbeats promptly.
@@ -51,7 +54,8 @@ struct Leadership {
         Named("reconfiguration", l.reconfiguration) & Named("succession", l.succession) &
         Named("waiting_raise", l.waiting_raise) & Named("wants_comparison", l.wants_comparison) &
         Named("last_comparison", l.last_comparison) & Named("overworked", l.overworked) &
-        Named("far", l.far) & Named("accept_window", l.accept_window);
+        Named("far", l.far) & Named("last_prompt_beat", l.last_prompt_beat) &
+        Named("accept_window", l.accept_window);
   }
 
   Heartbeats heartbeats;
@@ -68,6 +72,8 @@ struct Leadership {
   std::set<NodeId> overworked;
   // Followers whose last ack took longer than a heartbeat interval.
   std::set<NodeId> far;
+  // When the last heartbeat left that a follower has answered within that time.
+  Instant last_prompt_beat = Instant::min();
   // Of the links to the quickest quorum.
   LinkWindow accept_window;
 };

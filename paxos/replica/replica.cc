@@ -143,7 +143,7 @@ void Replica::Propose(Instant now, ProposalId id, Command command, Urgency urgen
   if (IsReserved(command)) return RefuseProposal(id, Refusal::kTooLarge);
   if (!IsLeading()) return RefuseProposal(id, Refusal::kNotLeader);
   if (leadership_->PushesBack(view(), urgency)) return RefuseProposal(id, Refusal::kOverloaded);
-  if (urgency == Urgency::kUser && leadership_->HasLongQueue(view(), command.size()))
+  if (urgency == Urgency::kUser && HasLongQueue(command.size(), detail::Sender::kIdle))
     return RefuseProposal(id, Refusal::kOverloaded);
   const std::uint64_t reserve = urgency == Urgency::kUser ? 0 : options_.log_bytes_max / 16;
   const std::uint64_t bytes = learner_.log_bytes() + proposer_.bytes_held() + command.size();
@@ -154,6 +154,23 @@ void Replica::Propose(Instant now, ProposalId id, Command command, Urgency urgen
 
 void Replica::RefuseProposal(ProposalId id, Refusal why) {
   outbox_.Report(NeverProposed{id, why, leader_hint()});
+}
+
+// Large commands are refused before small ones, and those of busy senders before those of idle
+// ones. So room goes first to whoever asks for least. The queue stays short, so no command needs to
+// overtake another, and no Tick can pass a renewal [T1].
+bool Replica::HasLongQueue(std::size_t command_bytes, detail::Sender sender) const {
+  const auto room = IsLeading() ? leadership_->RoomInQueue(view()) : std::nullopt;
+  if (!room) return false;
+  const std::uint64_t bytes = room->For(command_bytes);
+  return proposer_.bytes_held() > (sender == detail::Sender::kBusy ? bytes - bytes / 4 : bytes);
+}
+
+// A burst gets into the queue before any vote has shown that the links are full.
+void Replica::ShedBurst() {
+  const auto room = leadership_->RoomInQueue(view());
+  if (!room || proposer_.bytes_held() <= 3 * room->for_large) return;
+  for (const ProposalId id : proposer_.Shed(*room)) RefuseProposal(id, Refusal::kOverloaded);
 }
 
 void Replica::OpenSlots() {
@@ -225,6 +242,7 @@ void Replica::On(NodeId from, const Accepted& message) {
   const auto chosen = proposer_.OnAccepted(voters, from, message);
   if (!chosen) return;
   leadership_->OnChosen(view(), chosen->slot);
+  ShedBurst();
   Learn(chosen->slot, chosen->entry);
 }
 
@@ -637,6 +655,7 @@ void Replica::OnTime(Instant now) {
     if (now_ >= handover_.until()) handover_ = {};
     outcomes_.GiveUp(outbox_, now_);
     forwarded_reads_.GiveUp(view(), outbox_);
+    passed_reads_.GiveUp(now_);
   }
   AnswerHeldBackPrepare();
   if (IsLeading() && MustGiveUpLeading()) StepDown();
@@ -655,7 +674,8 @@ Instant Replica::next_wakeup() const {
 }
 
 Instant Replica::NextGiveUp() const {
-  return std::min({outcomes_.next_give_up(), forwarded_reads_.next_give_up(), handover_.until()});
+  return std::min({outcomes_.next_give_up(), forwarded_reads_.next_give_up(),
+                   passed_reads_.next_give_up(), handover_.until()});
 }
 
 // The disk may need longer for a vote than an election time-out. Until it is done, nothing that
@@ -976,8 +996,9 @@ void Replica::On(NodeId from, const ReplyCheck& message) {
       log_checks_.JudgeOwnState(view(), *own);
     if (log_checks_.HasForkedFrom(from)) {
       fetcher_.DropEarlyEntries();
+      forwarded_reads_.ForgetPeer();
       election_.OnLinkDown(now_, from);
-    } else if (!doubt_) {
+    } else if (!doubt_ && !IsCutOffByFork()) {  // [C3] `from` may have joined the other side
       fetcher_.OnPrefixOfPeer(view(), from, message.log.prefix);
       forwarded_reads_.OnPeerHeard(view(), from);
     }

@@ -133,6 +133,8 @@ class Replica {
   [[nodiscard]] bool CanAskForReads(Instant now) const {
     return IsLeading() || forwarded_reads_.WhomToAsk(view(now)).has_value();
   }
+  // Internal. It leads, and its links are too full for a user's command of so many bytes.
+  [[nodiscard]] bool HasLongQueue(std::size_t command_bytes, detail::Sender sender) const;
   // [N3] 0 until this node has learned the entry that follows the raise to kInstanceLevel.
   [[nodiscard]] InstanceId instance() const { return learner_.position().instance.id; }
   // The log's time as this leader would stamp it now (T1); nothing unless leading.
@@ -230,6 +232,7 @@ class Replica {
 
   // ---- phase 2
   void RefuseProposal(ProposalId id, Refusal why);
+  void ShedBurst();
   void OpenSlots();
   void SendAccepts();
   void On(NodeId from, const Accept& message);

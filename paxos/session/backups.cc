@@ -12,6 +12,7 @@ constexpr std::size_t kBackupPartBytes = 512 * 1024;
 // Parts are read on the node's thread, and a client that follows the protocol wants a few at a
 // time.
 constexpr std::size_t kBackupsMax = 16;
+constexpr std::size_t kPartsOfAllMax = 6 * kBackupsMax;
 constexpr const char* kTooMany = "too many backups are being made at once: try again later";
 constexpr const char* kOutvoted =
     "its state differs from that of a majority: take the backup from another server";
@@ -37,7 +38,9 @@ void Backups::OnRequest(Instant now, ConnectionId from, const BackupRequest& req
     return calls_.Read(now, Asker{from, RequestId{}},
                        [this](const Asker& to) { Await(to.connection); });
   }
-  if (answers_.size() >= kBackupsMax) return Refuse(from, kTooMany);
+  const auto own = std::ranges::count(answers_, from, [](const auto& each) { return each.first; });
+  if (std::cmp_greater_equal(own, kBackupsMax) || answers_.size() >= kPartsOfAllMax)
+    return Refuse(from, kTooMany);
   Result<std::string> bytes =
       calls_.node().ReadSnapshot(now, AsStored(request.snapshot), request.offset, kBackupPartBytes);
   if (!bytes.has_value()) return Refuse(from, bytes.error().message());

@@ -85,6 +85,11 @@ void PendingRequests::Drop(ConnectionId connection) {
   table_.Drop(connection);
 }
 
+std::size_t PendingRequests::CountUnderWay(ConnectionId connection) {
+  MoveAllToTable();
+  return table_.CountUnderWay(connection);
+}
+
 bool PendingRequests::Reattach(PendingId id, const Asker& asker) {
   MoveAllToTable();
   return table_.Reattach(id, asker);

@@ -33,6 +33,7 @@ class PendingRequests {
   std::optional<PendingRequest> TakeCall(const CallKey& key);
   std::vector<PendingRequest> TakeAll();
   void Drop(ConnectionId connection);
+  [[nodiscard]] std::size_t CountUnderWay(ConnectionId connection);
   // These two are for a call that Find or FindCall has found.
   bool Park(PendingId id) { return table_.Park(id); }
   bool Reattach(PendingId id, const Asker& asker);

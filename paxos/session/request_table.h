@@ -60,6 +60,11 @@ class BasicRequestTable {
   void Drop(ConnectionId connection);
 
   [[nodiscard]] std::size_t size() const { return by_id_.size(); }
+  // The connection's requests, but for the calls that wait.
+  [[nodiscard]] std::size_t CountUnderWay(ConnectionId connection) const {
+    const PerConnection* found = by_connection_.Find(connection);
+    return found == nullptr ? 0 : found->requests - found->waiting;
+  }
   // Calls `visit` with each pending request.
   template <class Visit>
   void ForEach(const Visit& visit) const {

@@ -83,19 +83,28 @@ void SessionServer::Submit(Instant now, const Asker& asker, const SessionCommand
   if (!id) return;
   const bool gives_back =
       std::holds_alternative<CancelCall>(command) || std::holds_alternative<CloseSession>(command);
-  node_.Propose(now_, *id, EncodeCommand(command), gives_back ? Urgency::kGivesBack : urgency);
+  Propose(asker, *id, EncodeCommand(command), gives_back ? Urgency::kGivesBack : urgency);
 }
 
 void SessionServer::SubmitEncoded(Instant now, const Asker& asker, const CallKey& key,
                                   std::string_view command) {
   if (const std::optional<ProposalId> id = Admit(now, asker, key))
-    node_.Propose(now_, *id, Command(command));
+    Propose(asker, *id, Command(command), Urgency::kUser);
 }
 
 void SessionServer::SubmitAs(Instant now, const Asker& asker, const std::string& user,
                              const SessionCall& call) {
   const std::optional<ProposalId> id = Admit(now, asker, CallKey{call.session, call.seq});
-  if (id) node_.Propose(now_, *id, EncodeCallOf(user, call));
+  if (id) Propose(asker, *id, EncodeCallOf(user, call), Urgency::kUser);
+}
+
+// The node does not know its commands' clients, and would let one of them fill its whole queue.
+void SessionServer::Propose(const Asker& asker, ProposalId id, Command command, Urgency urgency) {
+  const bool must_yield = urgency == Urgency::kUser &&
+                          node_.replica().HasLongQueue(command.size(), detail::Sender::kBusy) &&
+                          requests_.CountUnderWay(asker.connection) > 1;
+  if (must_yield) return AnswerNotDone(PendingId(id.value()), RetryReason::kOverloaded);
+  node_.Propose(now_, id, std::move(command), urgency);
 }
 
 // None: the command need not be proposed, or cannot be.

@@ -173,6 +173,7 @@ class SessionServer final : private NodeEvents {
 
  private:
   std::optional<ProposalId> Admit(Instant now, const Asker& asker, std::optional<CallKey> call);
+  void Propose(const Asker& asker, ProposalId id, Command command, Urgency urgency);
   bool Attach(const CallKey& call, const Asker& asker);
   void ProposeDuties();
   void CheckAge();

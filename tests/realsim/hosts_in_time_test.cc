@@ -104,6 +104,7 @@ class Fleet {
     Pass(5s);
     return sent() - before;
   }
+  [[nodiscard]] Machine& client() const { return *client_; }
   [[nodiscard]] Machine& Other() const { return *machines[(leader[0] + 1) % kHosts]; }
 
   // The connections between hosts that have an end on this one.
@@ -225,6 +226,25 @@ TEST(HostsInTimeTest, ASilentLeaderIsReplacedOnceItsPingsAreMissed) {
     else
       kernel().PowerOff(*fleet.machines[victim], Unsynced::kLost, Random(1));
     fleet.AwaitLeadersBut(victim, kSilence + kTimeout + kTransit);
+  });
+}
+
+TEST(HostsInTimeTest, AGroupsClientFollowsASilentLeadersSuccessor) {
+  ForSomeSeeds([](Fleet& fleet) {
+    const std::size_t victim = fleet.leader[0];
+    kernel().scheduler.Freeze(*fleet.processes[victim]);
+    ++fleet.wanted[0];
+    for (const Time end = TrueNow() + 2s; fleet.leader[0] == victim && TrueNow() < end;) Pass(5ms);
+    Pass(250ms);
+    PAXOS_CHECK("FLEET", fleet.answered[0] == fleet.wanted[0]);
+  });
+}
+
+TEST(HostsInTimeTest, AGroupsClientThatCannotReachALeaderIsRelayed) {
+  ForSomeSeeds([](Fleet& fleet) {
+    ++kernel().network.LinkOf(*fleet.machines[fleet.leader[0]], fleet.client()).cuts;
+    fleet.CommitInAll(1500ms);
+    PAXOS_CHECK("FLEET", fleet.leads == 0, fleet.leads);
   });
 }
 

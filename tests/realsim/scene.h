@@ -13,8 +13,9 @@
 namespace paxos::sim::os {
 
 // It is another process, so it returns what the test is to look at.
-inline std::string Direct(const std::function<std::string()>& director, std::uint64_t seed = 1) {
-  const Result<std::string> told = RunWithKernel({.seed = seed}, director);
+inline std::string Direct(const std::function<std::string()>& director, std::uint64_t seed = 1,
+                          const NetworkOptions& network = {}) {
+  const Result<std::string> told = RunWithKernel({.seed = seed, .network = network}, director);
   EXPECT_TRUE(told.has_value()) << told.error().message();
   return told.value_or("");
 }

@@ -176,14 +176,16 @@ lockservice::SessionOptions Trio::OptionsOfSession(const std::string& user) cons
   return options;
 }
 
+std::unique_ptr<service::Client> Trio::MakeClient() const {
+  std::string servers;
+  for (const std::string& each : endpoints) servers += (servers.empty() ? "" : ",") + each;
+  return *service::Client::Make({.servers = servers, .log = nullptr});
+}
+
 Served& Trio::StartCaller(const std::string& lock) {
   Served& served = *new Served;
   kernel().processes.Start(*clients, "client", [this, &lock = *new std::string(lock), &served] {
-    if (options_.kind == Kind::kService) {
-      std::string servers;
-      for (const std::string& each : endpoints) servers += (servers.empty() ? "" : ",") + each;
-      KeepCalling(**service::Client::Make({.servers = servers, .log = nullptr}), served);
-    }
+    if (options_.kind == Kind::kService) KeepCalling(*MakeClient(), served);
     const auto session =
         lockservice::Session::Open(OptionsOfSession(options_.has_tls ? "users/ann" : ""));
     for (; session; served.Note()) {
@@ -226,7 +228,7 @@ std::ptrdiff_t Trio::CountConnections() const {
 void WithTrio(const Trio::Options& options, const std::function<void(Trio&)>& scene) {
   for (std::uint64_t seed = 1; seed <= (options.has_tls ? 1U : 3U); ++seed) {
     SCOPED_TRACE(seed);
-    Direct([&] { return scene(*new Trio(options)), std::string(); }, seed);
+    Direct([&] { return scene(*new Trio(options)), std::string(); }, seed, options.network);
   }
 }
 

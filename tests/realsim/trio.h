@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,7 @@ class Trio {
     bool has_tls = false;              // for lockd, with the users ann and bob
     std::string rules{};               // the access file, if any
     std::vector<std::string> flags{};  // more for `lockd run`
+    NetworkOptions network{};
   };
 
   // Returns once a server leads.
@@ -51,6 +53,7 @@ class Trio {
 
   // In a client's process. `user` names a folder of `lockd certs`; empty: no TLS.
   [[nodiscard]] lockservice::SessionOptions OptionsOfSession(const std::string& user = "") const;
+  [[nodiscard]] std::unique_ptr<service::Client> MakeClient() const;
 
   // Each starts a process that goes on for ever. The first makes calls, or takes and releases
   // `lock`. The second writes at the Redis door of that server.

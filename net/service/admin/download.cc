@@ -31,8 +31,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kPause{200};  // before the servers are asked once more
 
-// At most six parts. lockd closes a connection whose answers queue up to 4 MiB, and every server
-// refuses more than sixteen parts at a time, of all backups together.
+// At most six parts, since lockd closes a connection whose answers queue up to 4 MiB.
 constexpr paxos::detail::WindowBounds kWindowOfBackups{
     .usual_bytes = 512 << 10, .bytes_max = 3 << 20, .queue_time = std::chrono::milliseconds{100}};
 

@@ -57,7 +57,12 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
                 (who && (who->role == net::Certified::Role::kServer || who->user == kAdminUser));
     if (who) user_ = who->user.empty() ? UserOfServer(*who) : who->user;
     if (who) host_ = who->host;
-    if (is_known_) return owner_.events_.OnClient(id());
+    if (is_known_) {
+      // A call that fits no slot is read, and refused. If its connection were closed, the client
+      // would send it again on each new one, and get no other call through.
+      ReadRequestsOf(ClientConnectionOptions().payload_bytes_max);
+      return owner_.events_.OnClient(id());
+    }
     patience_.SetAfter(kStrangersPatience, [this] {
       connection().Close({ErrorCode::kNotPermitted, "it has no certificate of this cluster"});
     });
@@ -119,8 +124,7 @@ Status ClientPorts::Open(net::Runtime& runtime, const net::Address& address, Clu
                          .cluster = cluster,
                          .node = self,
                          .levels = {.machine = detail::kTiesServiceLevel}};
-  return clients_.Open(runtime, options, detail::GreetingOfServer(hello, call_bytes_max_))
-      .Annotate("the address for clients");
+  return clients_.Open(runtime, options, GreetingOf(hello)).Annotate("the address for clients");
 }
 
 bool ClientPorts::Send(const Asker& to, const std::string& response) {

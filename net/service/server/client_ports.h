@@ -45,8 +45,6 @@ class ClientPorts final {
 
   // As in ClientListener.
   void LeadToLeaderOf(const SessionServer& server) { clients_.LeadToLeaderOf(server); }
-  // Before Open.
-  void AllowCallsOf(std::size_t bytes_max) { call_bytes_max_ = bytes_max; }
   // With `tls`, only clients that show a certificate of `cluster` are served.
   Status Open(net::Runtime& runtime, const net::Address& address, ClusterId cluster, NodeId self,
               const std::shared_ptr<const net::Tls>& tls,
@@ -74,7 +72,6 @@ class ClientPorts final {
   net::Runtime* runtime_ = nullptr;
   ClusterId cluster_{};
   bool has_tls_ = false;
-  std::size_t call_bytes_max_ = kRequestBytesMax;
   std::string own_user_;
   std::set<std::string> member_names_;
   net::detail::ClientListener clients_;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "net/service/host/hosted_group.h"
-#include "net/service/server/call_size.h"
 #include "net/service/server/watched_machine.h"
 #include "net/slices.h"
 #include "net/starting.h"
@@ -76,7 +75,6 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
     return s;
   const net::Address clients =
       *detail::ListenAddress(options.client_listen, setup.self.client_address);
-  server->ports_.AllowCallsOf(detail::CallBytesMax(options, setup.alpha));
   if (Status s = server->ports_.Open(runtime, clients, setup.cluster, setup.self.node, *tls,
                                      options.hosted ? options.hosted->ports().clients : nullptr);
       !s.ok())

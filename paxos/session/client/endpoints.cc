@@ -91,13 +91,17 @@ void ClientEndpoints::OnReached() {
 }
 
 // From behind a proxy, none of the servers' own addresses may be reachable. So a given address
-// follows each learned one that has failed.
+// follows each learned one that has failed in its turn, and also a hinted one if a proxy has
+// answered.
 void ClientEndpoints::OnUnreachable() {
   const auto entry = Find(current_);
   if (entry == entries_.end()) return;
   entry->has_failed = true;
   entry->is_aside = !entry->is_listed && HasLearned();
-  wants_given_ = is_in_turn_ && !entry->is_given;
+  const auto is_proxy = [](const Entry& e) { return e.is_given && !e.is_listed && !e.is_aside; };
+  const bool has_proxy =
+      std::ranges::any_of(entries_, &Entry::is_listed) && std::ranges::any_of(entries_, is_proxy);
+  wants_given_ = (is_in_turn_ || has_proxy) && !entry->is_given;
 }
 
 void ClientEndpoints::TryLast() {

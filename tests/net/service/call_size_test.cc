@@ -12,6 +12,7 @@ class CallSizeTest : public ServiceCluster {
   }
   void AskForCallsOf(std::size_t bytes, std::uint32_t alpha) {
     options_.tuning.replica.batch_bytes_max = 2 * bytes;
+    options_.tuning.replica.window_bytes_max = 8 * kMebibyte;
     options_.tuning.replica.alpha = alpha;
   }
 };
@@ -35,6 +36,16 @@ TEST_F(CallSizeTest, AClientSendsLargerCallsOnlyIfItIsToldTo) {
       {.servers = ClientAddress('a'), .timeout = kPatience, .call_bytes_max = call.size()});
   EXPECT_EQ(client->Call(call).get().value_or(""), "4194304");
   EXPECT_EQ(client->Ask(call).get().value_or(""), "4194304");
+}
+
+TEST_F(CallSizeTest, ACallThatFitsNoSlotIsRefusedAndHoldsUpNoOther) {
+  Found("a");
+  const auto client = *Client::Make(
+      {.servers = ClientAddress('a'), .timeout = kPatience, .call_bytes_max = kMebibyte});
+  const Result<std::string> refused = client->Call(std::string(kMebibyte, 'x')).get();
+  ASSERT_TRUE(Says(MessageOf(refused), "does not fit one slot"));
+  EXPECT_FALSE(refused.error().MayHaveTakenEffect());
+  EXPECT_EQ(client->Call("small").get().value_or(""), "5");
 }
 
 TEST_F(CallSizeTest, P3_InitNamesTheAlphaThatWouldDo) {

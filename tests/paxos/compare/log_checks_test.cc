@@ -116,6 +116,14 @@ TEST_F(LogChecksTest, C3_ANodeThatHasForkedFromItsLeaderIsCutOffUntilItIsRemoved
   EXPECT_TRUE(replica_->is_removed());
 }
 
+// The peer may have taken the other side's snapshot, and then shows no fork itself.
+TEST_F(LogChecksTest, C3_ANodeThatIsCutOffNeitherLearnsNorReadsThroughAPeer) {
+  Check(kLeader, {Own().prefix, Own().position, true});
+  Check(kOther, With(EntryOf("b"), Own()));
+  EXPECT_FALSE(Sent<FetchChosen>(kOther));
+  EXPECT_FALSE(replica_->CanAskForReads(now_));
+}
+
 TEST_F(LogChecksTest, C3_AMinorityGivesItsLogToNoJoiner) {
   const NodeId joiner{4};
   replica_->OnPeerLevels(joiner, {.core = kCoreLevel});

@@ -87,7 +87,10 @@ TEST_F(GatheringTest, EachSlotHasAWaitOfItsOwn) {
 }
 
 TEST_F(GatheringTest, CommandsThatFillASlotDoNotWait) {
+  Propose(100, std::string(200, 'c'));
+  Hear(n2, Accepted{B(1, 1), S(1)});  // which opens a new leader's window
   Propose(100);
+  After(1ms);
   EXPECT_EQ(Propose(3, std::string(100'000, 'c')), (Sizes{2, 1}));
 }
 

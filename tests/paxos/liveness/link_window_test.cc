@@ -52,7 +52,7 @@ TEST(LinkWindowTest, AnOutageShrinksItOnlyUntilAnswersArePromptAgain) {
   Settled(window, 1ms, 1'000'000);
   window.OnAnswer(kBounds, kBounds.usual_bytes, 24h);
   EXPECT_EQ(window.bytes(kBounds), kBounds.bytes_min());
-  window.OnAnswer(kBounds, kBounds.bytes_min(), 1ms);
+  for (int i = 0; i < 2; ++i) window.OnAnswer(kBounds, window.bytes(kBounds), 1ms);
   EXPECT_EQ(window.bytes(kBounds), kBounds.usual_bytes);
 }
 

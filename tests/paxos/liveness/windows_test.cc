@@ -35,49 +35,82 @@ class WindowsTest : public LoneReplicaTest {
   }
   [[nodiscard]] Slot prefix() const { return replica_->learner().prefix(); }
 
-  // Leads, and proposes three batches. Their votes take 400 ms, and acks take `ack_time`. Returns
-  // the window that follows.
-  std::size_t WindowAfterLateVotes(Duration ack_time) {
+  void Lead() {
     Campaign();
-    const Ballot ballot = *replica_->proposer().ballot();
-    Hear(n2, Promise{ballot, {}, {}, {}});
-    for (std::uint64_t i = 1; i <= 3; ++i) {
-      replica_->Propose(now_, P(i), std::string(200'000, 'x'));
-      Turn();
-    }
-    Hear(n2, Accepted{ballot, S(1)});
-    now_ += ack_time;
-    Hear(n2, HeartbeatAck{ballot, 1, {}});
-    now_ += 400ms - ack_time;
-    for (const Slot slot : {S(2), S(3)}) Hear(n2, Accepted{ballot, slot});
+    Hear(n2, Promise{ballot(), {}, {}, {}});
+  }
+  [[nodiscard]] Ballot ballot() const { return *replica_->proposer().ballot(); }
+  [[nodiscard]] std::size_t window() const {
     return replica_->proposer().leading()->window_bytes_limit;
   }
+  bool Takes(std::size_t bytes, Urgency urgency = Urgency::kUser) {
+    const std::size_t before = replica_->proposer().bytes_held();
+    replica_->Propose(now_, ++last_id_, std::string(bytes, 'x'), urgency);
+    return replica_->proposer().bytes_held() > before;
+  }
+
+  // Leads, and has a prompt vote open the window. Then it proposes two batches and `queued` more,
+  // and sends a heartbeat. The ack takes `ack_time`, and the two votes take 400 ms.
+  void LeadWithLateVotes(Duration ack_time, int queued = 0) {
+    Lead();
+    Takes(200'000);
+    Turn();
+    now_ += 1ms;
+    Hear(n2, Accepted{ballot(), S(1)});
+    for (int i = 0; i < 2 + queued; ++i) Takes(200'000);
+    Turn();
+    Wait(50ms);
+    const std::uint64_t round = SentTo<Heartbeat>(n2).at(0).round;
+    now_ += ack_time;
+    Hear(n2, HeartbeatAck{ballot(), round, S(1)});
+    now_ += 350ms - ack_time;
+    for (const Slot slot : {S(2), S(3)}) Hear(n2, Accepted{ballot(), slot});
+  }
+
+  ProposalId last_id_{};
 };
 
-TEST_F(WindowsTest, ANarrowLinkShrinksTheWindowAndTheBatches) {
-  EXPECT_LT(WindowAfterLateVotes(400ms), 200'000U);
-  for (std::uint64_t i = 4; i < 24; ++i) replica_->Propose(now_, P(i), std::string(20'000, 'x'));
+TEST_F(WindowsTest, ANewLeaderSendsLittleUntilAVoteShowsAWideLink) {
+  Lead();
+  for (int i = 0; i < 100; ++i) Takes(10'000);
   Turn();
-  EXPECT_EQ(SentTo<Accept>(n2).at(0).entry->commands.size(), 2U);
+  EXPECT_LE(replica_->proposer().leading()->window_bytes, 64U << 10);
+  now_ += 1ms;
+  Hear(n2, Accepted{ballot(), S(1)});
+  EXPECT_EQ(window(), 3 * replica_->options().batch_bytes_max);
+}
+
+TEST_F(WindowsTest, ANarrowLinkShrinksTheWindowAndTheBatches) {
+  LeadWithLateVotes(350ms);
+  EXPECT_LT(window(), 300'000U);
+  for (int i = 0; i < 5; ++i) Takes(40'000);
+  Turn();
+  EXPECT_EQ(SentTo<Accept>(n2).at(0).entry->commands.size(), 1U);
 }
 
 TEST_F(WindowsTest, ALongQueueRefusesLargeCommandsFirstAndDutiesNever) {
-  WindowAfterLateVotes(400ms);
-  const auto takes = [this](std::size_t bytes, Urgency urgency) {
-    const std::size_t before = replica_->proposer().bytes_held();
-    replica_->Propose(now_, P(before), std::string(bytes, 'x'), urgency);
-    return replica_->proposer().bytes_held() > before;
-  };
+  LeadWithLateVotes(350ms);
   for (const std::size_t bytes : {20'000U, 1000U}) {
-    EXPECT_TRUE(takes(bytes, Urgency::kUser));
-    while (takes(bytes, Urgency::kUser)) ASSERT_LT(replica_->proposer().bytes_held(), 2'000'000U);
+    EXPECT_TRUE(Takes(bytes));
+    while (Takes(bytes)) ASSERT_LT(replica_->proposer().bytes_held(), 2'000'000U);
   }
-  EXPECT_TRUE(takes(20'000, Urgency::kGivesBack));
-  EXPECT_TRUE(takes(20'000, Urgency::kDuty));
+  EXPECT_TRUE(Takes(20'000, Urgency::kGivesBack));
+  EXPECT_TRUE(Takes(20'000, Urgency::kDuty));
 }
 
-TEST_F(WindowsTest, ASlowDiskShrinksNoWindow) {
-  EXPECT_EQ(WindowAfterLateVotes(1ms), 3 * replica_->options().batch_bytes_max);
+TEST_F(WindowsTest, ABurstIsRefusedOnceTheLinksProveNarrow) {
+  LeadWithLateVotes(350ms, 30);
+  EXPECT_LT(replica_->proposer().bytes_held(), 2'000'000U);
+  EXPECT_TRUE(std::ranges::any_of(done_, [this](const Done& each) {
+    const auto* never = std::get_if<NeverProposed>(&each);
+    return never != nullptr && never->id == last_id_ && never->why == Refusal::kOverloaded;
+  }));
+}
+
+TEST_F(WindowsTest, ASlowDiskShrinksNoWindowAndShedsNothing) {
+  LeadWithLateVotes(1ms, 30);
+  EXPECT_EQ(window(), 3 * replica_->options().batch_bytes_max);
+  EXPECT_GT(replica_->proposer().bytes_held(), 30 * 200'000U);
 }
 
 TEST_F(WindowsTest, P3_AnAcceptBeyondReachGetsNoVoteButNeedsNoFetch) {
@@ -148,8 +181,8 @@ TEST_F(WindowsTest, EarlyEntriesWaitWhileTheMachineHasEnoughWork) {
 }
 
 TEST_F(WindowsTest, TheDiskGetsPartsInOrderAndOneAtATime) {
-  SnapshotInfo snapshot{S(7)};
-  snapshot.bytes = 50;
+  const SnapshotInfo snapshot{
+      S(7), {B(1, 2), {}, CommandIndex{7}, {.core = kSnapshotLevel}}, 0, 50};
   const auto part_at = [&](std::uint64_t at) { return SnapshotPart{snapshot, at, "0123456789"}; };
   Hear(n2, Heartbeat{B(1, 2), 1, S(9), {}});
   Hear(n2, SnapshotOffer{snapshot});
