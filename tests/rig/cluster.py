@@ -20,7 +20,10 @@ import tempfile
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any, Self, TypeVar
+from typing import TYPE_CHECKING, Any, Self, TypeVar
+
+if TYPE_CHECKING:
+    from network import Machine
 
 T = TypeVar("T")
 
@@ -92,8 +95,9 @@ def run(command: Sequence[str], cwd: str | None = None) -> str:
 class Server:
     """One lockd. `ports` has those for peer, client and the doors, which a restart keeps."""
 
-    def __init__(self, folder: str, name: str) -> None:
+    def __init__(self, folder: str, name: str, machine: "Machine | None" = None) -> None:
         self.name = name
+        self.prefix, self.host = (machine.prefix, machine.address) if machine else ([], "127.0.0.1")
         self.directory = os.path.join(folder, name)
         self.log = os.path.join(folder, name + ".log")
         self.cluster_file = os.path.join(folder, "cluster.json")
@@ -104,7 +108,7 @@ class Server:
         self.process: "subprocess.Popen[str] | None" = None
 
     def address(self, kind: str) -> str:
-        return f"127.0.0.1:{self.ports[kind]}"
+        return f"{self.host}:{self.ports[kind]}"
 
     def place(self) -> list[str]:
         """The options that tell `lockd join` who joins."""
@@ -115,7 +119,8 @@ class Server:
         doors = [word for door in self.doors for word in (f"--{door}", self.address(door))]
         usual = ["run", "--cluster", self.cluster_file, "--dir", self.directory, *doors, *self.options]
         with open(self.log, "a", encoding="utf-8") as log:
-            self.process = spawn([self.lockd, *(words or usual)], stdout=stdout or log, stderr=log, text=True)
+            self.process = spawn([*self.prefix, self.lockd, *(words or usual)], stdout=stdout or log,
+                                 stderr=log, text=True)
         return self.process
 
     def start(self, *words: str) -> str:
@@ -149,15 +154,18 @@ class Server:
 class Cluster:
     """The constructor makes the cluster file and the directories. Then set Server.options if need be.
     `with` starts the servers, waits until the doors can grant, and fails if a server has ended by itself.
-    Then it removes the files, unless they are in a `parent` folder of the caller's."""
+    Then it removes the files, unless they are in a `parent` folder of the caller's.
+
+    Servers on `machines` of network.py need the option --insecure. The relays reach only loopback."""
 
     def __init__(self, size: int = 3, options: Sequence[str] = (), *, lockd: str = LOCKD,
                  doors: Sequence[str] = ("redis", "http"), parent: str | None = None,
-                 genesis: Sequence[str] = ()) -> None:
+                 genesis: Sequence[str] = (), machines: Sequence["Machine"] = ()) -> None:
         self.folder = tempfile.mkdtemp(prefix="quorate-", dir=parent)
         self._is_folder_kept = parent is not None
         self.file = os.path.join(self.folder, "cluster.json")
-        self.servers = [Server(self.folder, f"n{number + 1}") for number in range(size)]
+        self.servers = [Server(self.folder, f"n{number + 1}", machines[number] if machines else None)
+                        for number in range(size)]
         self.lockctl_options: list[str] = []  # credentials, for servers that ask for some
         self._listeners: list[socket.socket] = []
         self._links: dict[tuple[Server, Server], threading.Event] = {}  # set while bytes may pass

@@ -37,10 +37,11 @@ class Machine:
     def __init__(self, number: int) -> None:
         assert os.environ.get("QUORATE_BRIDGE_OF") == str(os.getpid()), "enter_own_network was not called"
         self.address = f"192.0.2.{number}"
+        self._port = f"to{number}"  # of the bridge
         self._keeper = spawn(["unshare", "--net", "sh", "-c", "echo; exec sleep inf"], stdout=subprocess.PIPE)
         assert self._keeper.stdout and self._keeper.stdout.readline()
         self.prefix = ["nsenter", "--net", f"--target={self._keeper.pid}"]
-        run(f"ip link add name to{number} up master hub type veth "
+        run(f"ip link add name {self._port} up master hub type veth "
             f"peer name wire netns {self._keeper.pid}".split())
         self.run(f"ip link set lo up; ip link set wire up; ip address add {self.address}/24 dev wire")
 
@@ -54,4 +55,28 @@ class Machine:
             for address in addresses:
                 self.run(f"ip neighbour replace {address} dev wire lladdr 02:00:00:00:00:02 nud permanent")
                 stack.callback(self.run, f"ip neighbour delete {address} dev wire")
+            yield
+
+    @contextlib.contextmanager
+    def unplugged(self) -> Iterator[None]:
+        """All packets from and to this machine are lost, from one moment on."""
+        run(["ip", "link", "set", self._port, "nomaster"])
+        try:
+            yield
+        finally:
+            run(["ip", "link", "set", self._port, "master", "hub"])
+
+    @contextlib.contextmanager
+    def receiving_slowly(self, senders: Iterable["Machine"], bytes_per_s: int) -> Iterator[None]:
+        """The senders share a link to this machine. Its queue holds 100 ms, and drops what does not fit."""
+        def tc(kind: str, words: str) -> None:
+            run(["tc", kind, "add", "dev", self._port, *words.split()])
+
+        with contextlib.ExitStack() as stack:
+            tc("qdisc", "root handle 1: htb")
+            stack.callback(run, ["tc", "qdisc", "delete", "dev", self._port, "root"])
+            tc("class", f"parent 1: classid 1:1 htb rate {8 * bytes_per_s}bit quantum 60000")
+            tc("qdisc", f"parent 1:1 bfifo limit {bytes_per_s // 10}")
+            for sender in senders:
+                tc("filter", f"parent 1: protocol ip u32 match ip src {sender.address} flowid 1:1")
             yield
