@@ -4,7 +4,8 @@ if(NOT benchmark_FOUND AND NOT QUORATE_TESTS)
 endif()
 add_subdirectory(${PROJECT_SOURCE_DIR}/tests/rig rig)
 
-foreach(name IN ITEMS core_bench floor lockbench net_bench path_bench queue_bench snapshot_bench storage_bench)
+foreach(name IN ITEMS core_bench floor lockbench net_bench network_bench path_bench queue_bench snapshot_bench
+    storage_bench)
   quorate_program(${name}
     LINK quorate::lockservice quorate_lock_sim CLI11::CLI11 Boost::json benchmark::benchmark)
   if(NOT QUORATE_TESTS)
@@ -30,8 +31,10 @@ if(SQLite3_FOUND)
   endif()
 endif()
 
+target_link_libraries(network_bench PRIVATE quorate::service)
 target_link_libraries(lockbench PRIVATE quorate_nemesis)
 add_dependencies(lockbench disk_faults)
 
 # What `./dev bench` needs.
-add_custom_target(quorate_bench DEPENDS embedded_bench floor groups_bench lockbench lockcheck lockctl lockd)
+add_custom_target(quorate_bench DEPENDS embedded_bench floor groups_bench lockbench lockcheck lockctl lockd
+  network_bench)

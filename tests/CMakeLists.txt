@@ -258,6 +258,11 @@ if(QUORATE_PROGRAMS)
     COMMAND ${PROJECT_SOURCE_DIR}/bench/neighbours --scale 0.02 --dir ${CMAKE_CURRENT_BINARY_DIR})
   set_tests_properties(BenchTest.BadNeighboursAreAnswered PROPERTIES LABELS strikes RUN_SERIAL ON
     ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>" PASS_REGULAR_EXPRESSION "zookeeper . [^|]*. [1-9]")
+  add_dependencies(process_test network_bench)
+  add_test(NAME BenchTest.MeasuresGapsOnABrokenNetwork
+    COMMAND ${PROJECT_SOURCE_DIR}/bench/networks --rows black-holed --runs 1)
+  set_tests_properties(BenchTest.MeasuresGapsOnABrokenNetwork PROPERTIES LABELS strikes RUN_SERIAL ON
+    SKIP_RETURN_CODE 77 ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONDONTWRITEBYTECODE=1")
   add_test(NAME BenchTest.MeasuresHowCostGrows
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bench/scale_test ${CMAKE_CURRENT_BINARY_DIR})
   set_tests_properties(BenchTest.MeasuresHowCostGrows PROPERTIES

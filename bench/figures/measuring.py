@@ -24,13 +24,16 @@ COMMANDS = {
     "thousand": "bench/groups --groups 1000 --c 1000 --rounds 1 --secs 5 --recovery",
     "failover": "lockbench --spawn 3 --nemesis kill-leader --strikes 20; "
                 "lockbench --spawn 3 --nemesis pause-leader --strikes 30",
+    "networks": "bench/networks --rows frozen black-holed --runs 4; "
+                "bench/networks --rows hidden one-way narrow restart far snapshot --runs 2",
     "members": "lockbench --spawn 3 --members replace-all,grow-shrink,wipe,hand-over,stop-leader --repeat 3",
     "doors": "bench/doors --clients 64 256 --rounds 3 --warm 0.5 --secs 1.5",
     "etcd": "bench/etcd_door --clients 64 --keys 0 --rounds 3 --warm 0.5 --secs 2",
     "zookeeper": "bench/zookeeper_door --clients 64 --keys 0 --rounds 3 --warm 0.5 --secs 2 --heat 75",
     "memory": "lockbench --spawn 3 --mass locks --count 1000000",
 }
-PROGRAMS = ("embedded_bench", "floor", "groups_bench", "lockbench", "lockcheck", "lockctl", "lockd")
+PROGRAMS = ("embedded_bench", "floor", "groups_bench", "lockbench", "lockcheck", "lockctl", "lockd",
+            "network_bench")
 # The parts whose peer comes from a package. bench/peers/raft_bench/go.mod has the versions of the others.
 PACKAGES = {"libraries": "libraft-dev", "sizes": "libraft-dev", "loads": "libraft-dev",
             "doors": "redis-server", "etcd": "etcd-server", "zookeeper": "zookeeper"}

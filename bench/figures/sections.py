@@ -4,6 +4,7 @@ import sys
 import textwrap
 
 import tables
+from peerlib import Result
 from stored import ETCD, HOST, LIBRARIES, OTHER_LIBRARIES, ZOOKEEPER, Part, Parts, cycles
 
 MAIN_LOADS = [("commit", 1), ("commit", 256)]
@@ -13,6 +14,19 @@ CHANGES = {"add": "add a server", "replace": "replace a running server",
            "wipe-leader": "replace the leader's lost disk, while another of five servers is down",
            "hand-over": "move the lead with `lockctl leader`",
            "stop-leader": "stop the leader with SIGTERM, and start it again"}
+# The labels of bench/networks: its rows, its clients, and its other figures.
+NETWORKS = {"frozen": "the leader is frozen", "black-holed": "the leader is black-holed",
+            "hidden": "clients cannot reach the leader", "one-way": "the leader cannot reach one follower",
+            "narrow": "links of 16 Mbit/s, twice that offered",
+            "restart": "a voter 200 ms away restarts under 4 MB/s",
+            "far": "all are 200 ms apart, 8 MB/s offered",
+            "snapshot": "a voter needs a snapshot with 30 MB of values"}
+CLIENTS = {"native": "native clients", "queue": "a lock's queue", "door": "a follower's door",
+           "client": "a `Service`'s clients"}
+NETWORK_FIGURES = {"link_share": "share of a link committed", "jobs_ended": "jobs ended, of 4",
+                   "sessions_lost": "sessions lost", "caught_up_s": "seconds until it has caught up",
+                   "mb_per_s": "MB/s committed", "near_s": "seconds at 20 ms", "far_s": "seconds at 200 ms",
+                   "snapshot_mb": "MB of the snapshot, with the keys' history"}
 
 
 def median(values: list[float]) -> str:
@@ -123,6 +137,34 @@ def failover_table(parts: Parts) -> str:
                  [[fault, end, str(len(times)), tables.spread(times)] for fault, end, times in rows])
 
 
+def spread_or_never(values: list[float | None]) -> str:
+    """None is a time that had not ended when its run did."""
+    ended = [each for each in values if each is not None]
+    never = f"never in {len(values) - len(ended)} of {len(values)} runs" if None in values else ""
+    return "; ".join(filter(None, [tables.spread(ended), never]))
+
+
+def gap_cells(runs: list[Result], client: str) -> list[str]:
+    gaps = [each[f"{client}_gap_s"] for each in runs]
+    elections = [each["election_s"] for each in runs if "election_s" in each]
+    beyond = [gap - election for gap, election in zip(gaps, elections) if None not in (gap, election)]
+    return [spread_or_never(gaps), spread_or_never(elections), tables.spread(beyond)]
+
+
+def networks_tables(results: list[Result]) -> str:
+    trials: dict[tuple[str, str], list[Result]] = {}
+    for result in results:
+        trials.setdefault((NETWORKS[result["workload"]], result["system"]), []).append(result)
+    gaps = [[network, label, *gap_cells(runs, client)] for (network, _), runs in trials.items()
+            for client, label in CLIENTS.items() if f"{client}_gap_s" in runs[0]]
+    others = [[network, system, label, spread_or_never([each[key] for each in runs])]
+              for (network, system), runs in trials.items()
+              for key, label in NETWORK_FIGURES.items() if key in runs[0]]
+    both = [(["network", "clients", "longest gap, s", "election, s", "gap minus election, s"], gaps),
+            (["network", "system", "figure", "result"], others)]
+    return "\n".join(table(head, rows) for head, rows in both if rows)
+
+
 def members_table(part: Part) -> str:
     line = part.line("workload", "members")
     rows = [[CHANGES[name], str(change["count"]),
@@ -175,6 +217,7 @@ def for_the_reference(parts: Parts) -> dict[str, str]:
             "groups": "\n".join(["![Commits a second by the number of groups](by-groups.svg)\n",
                                  paragraph(groups_text(*groups)), groups_table(*groups)]),
             "thousand": recovery_table(parts["thousand"]), "failover": failover_table(parts),
+            "networks": networks_tables(parts["networks"].results),
             "members": members_table(parts["members"]), "locks": locks_table(parts),
             "doors": doors_table(parts["doors"]), "memory": memory_text(parts["memory"])}
 
