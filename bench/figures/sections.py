@@ -8,6 +8,8 @@ from peerlib import Result
 from stored import ETCD, HOST, LIBRARIES, OTHER_LIBRARIES, ZOOKEEPER, Part, Parts, cycles
 
 MAIN_LOADS = [("commit", 1), ("commit", 256)]
+# These parts compare Quorate with nothing, so each group of them may have a setting of its own.
+FAILOVER_PARTS, NETWORK_PARTS = ("failover", "members"), ("networks",)
 # The labels of lockbench's changes of members.
 CHANGES = {"add": "add a server", "replace": "replace a running server",
            "remove-follower": "remove a follower", "remove-leader": "remove the leader",
@@ -41,14 +43,28 @@ def table(head: list[str], rows: list[list[str]]) -> str:
     return "\n".join([tables.row(head), "|---" * len(head) + "|", *map(tables.row, rows)]) + "\n"
 
 
-def setting(parts: Parts) -> str:
+def common_setting(parts: Parts) -> str:
     settings = {part.setting for part in parts.values()}
     if len(settings) > 1:
         sys.exit("the parts differ in release, build or machine:\n"
                  + "\n".join(f"  {name}: {', '.join(part.setting)}" for name, part in parts.items()))
     release, build, machine = settings.pop()
-    return paragraph(f"The figures are medians of the {'default' if build == 'release' else build} build of "
-                     f"{release}, with all servers and clients on {machine}.")
+    return (f"the {'default' if build == 'release' else build} build of {release}, "
+            f"with all servers and clients on {machine}")
+
+
+def main_setting(parts: Parts) -> str:
+    return common_setting({name: parts[name] for name in parts if name not in FAILOVER_PARTS + NETWORK_PARTS})
+
+
+def setting(parts: Parts) -> str:
+    return paragraph(f"The figures are medians of {main_setting(parts)}.")
+
+
+def own_setting(parts: Parts, names: tuple[str, ...]) -> str:
+    """Empty if those parts have the setting that the top of the page names."""
+    own = common_setting({name: parts[name] for name in names})
+    return "" if own == main_setting(parts) else "\n" + paragraph(f"This section's figures are of {own}.")
 
 
 def library_label(part: Part, library: str, loads: list[tuple[str, int]]) -> str:
@@ -216,9 +232,11 @@ def for_the_reference(parts: Parts) -> dict[str, str]:
             "loads": loads_table(parts["loads"]),
             "groups": "\n".join(["![Commits a second by the number of groups](by-groups.svg)\n",
                                  paragraph(groups_text(*groups)), groups_table(*groups)]),
-            "thousand": recovery_table(parts["thousand"]), "failover": failover_table(parts),
-            "networks": networks_tables(parts["networks"].results),
-            "members": members_table(parts["members"]), "locks": locks_table(parts),
+            "thousand": recovery_table(parts["thousand"]),
+            "failover": failover_table(parts) + own_setting(parts, FAILOVER_PARTS),
+            "networks": networks_tables(parts["networks"].results) + own_setting(parts, NETWORK_PARTS),
+            "members": members_table(parts["members"]) + own_setting(parts, FAILOVER_PARTS),
+            "locks": locks_table(parts),
             "doors": doors_table(parts["doors"]), "memory": memory_text(parts["memory"])}
 
 
