@@ -45,6 +45,13 @@ void HostOutputs::OnNaming(const SnapshotNaming& naming) {
 
 void HostOutputs::Send(Envelope envelope) {
   PAXOS_CHECK("INV-24", !knows_of_failure_, envelope);
+  // [H1] [N2] A node that has lost something asks whoever speaks to it, who may be a new member.
+  const Replica* replica = host_.replica();
+  const bool asks_stranger = envelope.to.value() > world_.swarm.machines() &&
+                             std::holds_alternative<FetchChosen>(envelope.message) &&
+                             replica != nullptr &&
+                             (replica->IsHealing() || replica->IsRecovering());
+  if (asks_stranger) return;
   world_.observer.OnSend(envelope);
   if (const auto delay = mischief_.EchoAfter(envelope)) {
     Envelope echo = envelope;

@@ -30,7 +30,8 @@ class LostEndRun final : private SmallWorld {
     victim_.disk().ForgetSinceCopy();
 
     ComeBack();
-    Choose(victim_, last.value() - kept.value() + 2);
+    // It may first learn old commands from its peers, also without a leader.
+    while (victim_.replica()->learner().position().last_index < last + 2) Choose(victim_, 1);
     const std::string state = victim_.program()->Snapshot();
     PAXOS_CHECK("N2", state.starts_with(chosen), chosen, state);
     return last.value() - kept.value();

@@ -49,22 +49,24 @@ class WindowsTest : public LoneReplicaTest {
     return replica_->proposer().bytes_held() > before;
   }
 
-  // Leads, and has a prompt vote open the window. Then it proposes two batches and `queued` more,
-  // and sends a heartbeat. The ack takes `ack_time`, and the two votes take 400 ms.
+  // Leads, and has a prompt vote open the window. Then it proposes three batches and `queued` more,
+  // and sends a heartbeat. Its ack takes `ack_time`, and the votes on two batches take 400 ms.
   void LeadWithLateVotes(Duration ack_time, int queued = 0) {
     Lead();
     Takes(200'000);
     Turn();
     now_ += 1ms;
     Hear(n2, Accepted{ballot(), S(1)});
-    for (int i = 0; i < 2 + queued; ++i) Takes(200'000);
+    for (int i = 0; i < 3 + queued; ++i) Takes(200'000);
     Turn();
-    Wait(50ms);
+    now_ += 1ms;
+    Hear(n2, Accepted{ballot(), S(2)});
+    Wait(49ms);
     const std::uint64_t round = SentTo<Heartbeat>(n2).at(0).round;
     now_ += ack_time;
-    Hear(n2, HeartbeatAck{ballot(), round, S(1)});
+    Hear(n2, HeartbeatAck{ballot(), round, S(2)});
     now_ += 350ms - ack_time;
-    for (const Slot slot : {S(2), S(3)}) Hear(n2, Accepted{ballot(), slot});
+    for (const Slot slot : {S(3), S(4)}) Hear(n2, Accepted{ballot(), slot});
   }
 
   ProposalId last_id_{};
