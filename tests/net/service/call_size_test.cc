@@ -35,7 +35,7 @@ TEST_F(CallSizeTest, AClientSendsLargerCallsOnlyIfItIsToldTo) {
   const auto client = *Client::Make(
       {.servers = ClientAddress('a'), .timeout = kPatience, .call_bytes_max = call.size()});
   EXPECT_EQ(client->Call(call).get().value_or(""), "4194304");
-  EXPECT_EQ(client->Ask(call).get().value_or(""), "4194304");
+  EXPECT_EQ(client->Ask(call.substr(304)).get().value_or(""), "4194000");  // it has a header
 }
 
 TEST_F(CallSizeTest, ACallThatFitsNoSlotIsRefusedAndHoldsUpNoOther) {
