@@ -54,6 +54,7 @@ TEST(BoundsTest, EveryLimitIsOfAFieldThatThereIs) {
   add(Census::Of(replica));
   add(Census::Of(Leading{}));
   add(Census::Of(Preparing{}));
+  add(Census::Of(paxos::detail::PartsAhead{}));
   const Bounds bounds(1, options);
   for (const auto& [name, most] : bounds.limits()) EXPECT_TRUE(names.contains(name)) << name;
 }

@@ -46,7 +46,7 @@ TEST(MistakesTest, AMachineThatIsSeldomRandomIsCalledNotDeterministic) {
   MachineTest<Seldom> test = TestOf<Seldom>();
   test.damaged_percent = 0;
   std::set<std::string> tags;
-  for (int odd = 60; odd < 72; ++odd) {
+  for (int odd = 1; odd < 120; ++odd) {
     until_odd = odd;
     const std::string failure = FailureOf(test);
     tags.insert(failure.substr(0, failure.find(']')));
