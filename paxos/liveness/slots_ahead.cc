@@ -32,10 +32,10 @@ std::optional<FetchChosen> SlotsAhead::AskAhead(const ReplicaView& view, Slot ta
   pipeline_.DropBefore(first.value());
   while (const Pipeline::Request* request = pipeline_.Find(first.value()))
     first = early_.FirstMissingFrom(Slot{request->end});
-  if (first > target) return std::nullopt;
-  const Pipeline::Request request = Plan(view, first, target);
-  if (request.bytes > pipeline_.Room(BoundsOfFetches(view.options))) return std::nullopt;
-  return Ask(request);
+  // The last request may exceed the window. One entry under way earns a window of just under two,
+  // which would never grow if the second had to fit.
+  if (first > target || pipeline_.Room(BoundsOfFetches(view.options)) == 0) return std::nullopt;
+  return Ask(Plan(view, first, target));
 }
 
 // At most half the window, so that a narrow link has one answer under way while the next is asked
@@ -44,7 +44,8 @@ Pipeline::Request SlotsAhead::Plan(const ReplicaView& view, Slot first, Slot tar
   const std::uint64_t window = pipeline_.link().bytes(BoundsOfFetches(view.options));
   const std::uint64_t bytes = std::min<std::uint64_t>(view.options.fetch_bytes_max, window / 2);
   const std::uint64_t slot_bytes = recent_bytes_ / recent_slots_;
-  const std::uint64_t slots = is_probed_ ? (bytes - bytes / 8) / slot_bytes : 1;
+  const bool is_probe = !is_probed_ || pipeline_.wants_probe();
+  const std::uint64_t slots = is_probe ? 1 : (bytes - bytes / 8) / slot_bytes;
   Slot end = std::min(first + std::max<std::uint64_t>(slots, 1), target.next());
   end = std::min(end, early_.FirstHeldAfter(first).value_or(end));
   end = std::min(end, Slot{pipeline_.NextAfter(first.value()).value_or(end.value())});

@@ -37,7 +37,9 @@ Swarm ScaledDown(const Swarm& given) {
 class FarRun final : private SmallWorld {
  public:
   explicit FarRun(const Swarm& swarm)
-      : SmallWorld(ScaledDown(swarm)), is_streams_(swarm.network.style == LinkStyle::kStreams) {
+      : SmallWorld(ScaledDown(swarm)),
+        is_streams_(swarm.network.style == LinkStyle::kStreams),
+        has_snapshots_(swarm.classes.Has(FaultClass::kSnapshots)) {
     for (Host& each : hosts()) each.Start();
     Choose(hosts().front(), 2);
     do {
@@ -84,12 +86,19 @@ class FarRun final : private SmallWorld {
     between_commands_ = round_trip / random().Between(10, 20);
     const auto load =
         static_cast<std::uint64_t>(seconds{1} / between_commands_) * kLoadCommandBytes;
-    Shape(distant, {round_trip / 2, random().Chance(1, 2) ? 0 : load * random().Between(4, 10)});
+    const Path path{round_trip / 2, random().Chance(1, 2) ? 0 : load * random().Between(4, 10)};
+    Shape(distant, path);
     Load(4 * round_trip);
+    const Slot missed = leader_->replica()->learner().prefix();
     distant.Crash(Death::kSocketsClosed);
     Load(round_trip * random().Between(10, 20));
+    // Its path is much shorter or much longer at first, so its windows measure the wrong one.
+    const Duration first = random().Chance(1, 2) ? path.delay / 16 : path.delay + milliseconds{400};
+    Shape(distant, {first, path.bytes_per_second});
     distant.Start();
-    Load(seconds{2} + 40 * round_trip);
+    AwaitLearning(distant, missed + random().Between(1, 30));
+    Shape(distant, path);
+    Load(seconds{2} + (has_snapshots_ ? 80 : 40) * round_trip);
     ExpectToLearn(distant, 2 * round_trip);
     for (std::size_t i = 1; i <= hosts().size() / 2; ++i) followers_[i]->Crash(Death::kSilent);
     const std::uint64_t chosen = Load(3 * round_trip);
@@ -137,6 +146,14 @@ class FarRun final : private SmallWorld {
       Propose(kLoadCommandBytes - 50);  // the rest is for the entry and its message
     }
     return position.last_index - before;
+  }
+
+  // For three seconds at most.
+  void AwaitLearning(const Host& follower, Slot slot) {
+    const auto has_it = [&] {
+      return follower.replica() != nullptr && follower.replica()->learner().prefix() >= slot;
+    };
+    for (const Time end = now() + seconds{3}; now() < end && !has_it();) Load(between_commands_);
   }
 
   // Within `time`, `follower` has applied what the leader has applied by now.
@@ -191,6 +208,7 @@ class FarRun final : private SmallWorld {
   };
 
   const bool is_streams_;
+  const bool has_snapshots_;  // a lagging voter may then need two, one after the other
   Host* leader_ = nullptr;
   std::vector<Host*> followers_;
   Duration between_commands_{};

@@ -149,7 +149,7 @@ TEST_F(WindowsTest, RangesMayOvertakeEachOther) {
   Hear(n2, Heartbeat{B(1, 2), 1, S(100), {}});
   Hear(n2, Range(S(1), S(5), 100'000));
   ASSERT_EQ(SentTo<FetchChosen>(n2),
-            (std::vector<FetchChosen>{{S(6), S(6)}, {S(7), S(8)}, {S(9), S(10)}}));
+            (std::vector<FetchChosen>{{S(6), S(6)}, {S(7), S(8)}, {S(9), S(10)}, {S(11), S(12)}}));
   Hear(n2, Range(S(9), S(10), 100'000));
   Hear(n2, Range(S(7), S(8), 100'000));
   EXPECT_EQ(prefix(), S(5));
