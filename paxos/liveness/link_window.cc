@@ -7,6 +7,8 @@ namespace {
 
 constexpr Duration kMeasuredMin = std::chrono::microseconds{1};
 constexpr Duration kMeasuredMax = std::chrono::minutes{10};
+// How long a queue may last, in times that an answer takes. A probe idles the link for about one.
+constexpr int kAnswerTimesBetweenProbes = 8;
 
 Duration AsMeasured(Duration time) { return std::clamp(time, kMeasuredMin, kMeasuredMax); }
 
@@ -41,6 +43,8 @@ void LinkWindow::OnRoundTrip(const WindowBounds& bounds, Duration time) {
   if (time < round_trip_ && bytes_ > bounds.usual_bytes)
     bytes_ = std::max(bounds.usual_bytes, BytesIn(time, bytes_, round_trip_));
   round_trip_ = time;
+  queue_since_ = kNever;
+  wants_probe_ = false;
 }
 
 void LinkWindow::OnDeliveredInTime(const WindowBounds& bounds, std::uint64_t bytes) {
@@ -49,14 +53,17 @@ void LinkWindow::OnDeliveredInTime(const WindowBounds& bounds, std::uint64_t byt
 
 // A prompt answer never shrinks the window: there may have been little to send. A near link gets no
 // more than the usual window, since only a full window makes commands gather into batches.
-void LinkWindow::OnAnswer(const WindowBounds& bounds, std::uint64_t bytes, Duration time) {
+void LinkWindow::OnAnswer(const WindowBounds& bounds, Instant now, std::uint64_t bytes,
+                          Duration time) {
   if (IsQuickest(time)) OnRoundTrip(bounds, time);
   std::uint64_t fitting = std::min(BytesIn(Goal(bounds), bytes, time), bounds.usual_bytes);
   const bool is_near = round_trip_ < bounds.queue_time / 10;
   if (!is_near) fitting = std::max(fitting, BytesIn(2 * round_trip_, bytes, time));
   if (!IsLate(bounds, time)) fitting = std::max(fitting, this->bytes(bounds));
   bytes_ = std::min(std::max(fitting, bounds.bytes_min()), bounds.bytes_max);
-  has_queue_ = time - round_trip_ > (Goal(bounds) - round_trip_) / 4;
+  const bool has_waited = time - round_trip_ > (Goal(bounds) - round_trip_) / 4;
+  queue_since_ = has_waited ? std::min(queue_since_, now) : kNever;
+  wants_probe_ |= has_waited && now - queue_since_ > kAnswerTimesBetweenProbes * time;
 }
 
 }  // namespace paxos::detail

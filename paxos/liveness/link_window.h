@@ -6,6 +6,10 @@
 // 200 ms, the link delivers at least 5 MB/s. If an empty link takes 200 ms too, nothing has queued,
 // and the window becomes 2 MB. So it doubles with each round trip until answers take twice as long
 // as on an empty link. Slower answers shrink it.
+//
+// A link that has become longer looks like one with a queue, and would keep too small a window. So
+// when a queue has lasted, the sender lets it drain, and measures the round trip with a *probe*: a
+// message that is as small as can be, and has the link to itself.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +39,7 @@ class LinkWindow {
   }
 
   // An answer took `time`. When its question left, `bytes` were under way, its own included.
-  void OnAnswer(const WindowBounds& bounds, std::uint64_t bytes, Duration time);
+  void OnAnswer(const WindowBounds& bounds, Instant now, std::uint64_t bytes, Duration time);
   // An answer took `time` on an empty link. Without this call the quickest answer counts as the
   // round trip, which would be wrong for ever once the link has become longer.
   void OnRoundTrip(const WindowBounds& bounds, Duration time);
@@ -49,7 +53,9 @@ class LinkWindow {
   [[nodiscard]] bool IsLate(const WindowBounds& bounds, Duration time) const;
 
   // The last answer has waited in a queue, so the link carries no more than was measured.
-  [[nodiscard]] bool has_queue() const { return has_queue_; }
+  [[nodiscard]] bool has_queue() const { return queue_since_ != kNever; }
+  // Until the next OnRoundTrip.
+  [[nodiscard]] bool wants_probe() const { return wants_probe_; }
   // What the link delivers in `time` while the window is full.
   [[nodiscard]] std::uint64_t DeliveredIn(const WindowBounds& bounds, Duration time) const;
 
@@ -57,7 +63,7 @@ class LinkWindow {
   template <class Archive>
   friend void serialize(Archive& ar, LinkWindow& w, unsigned /*version*/) {
     ar& Named("link_bytes", w.bytes_) & Named("round_trip", w.round_trip_) &
-        Named("has_queue", w.has_queue_);
+        Named("queue_since", w.queue_since_) & Named("wants_probe", w.wants_probe_);
   }
 
  private:
@@ -65,7 +71,8 @@ class LinkWindow {
 
   std::uint64_t bytes_ = 0;  // 0: not measured
   Duration round_trip_{};    // 0: not measured
-  bool has_queue_ = false;
+  Instant queue_since_ = kNever;
+  bool wants_probe_ = false;
 };
 
 }  // namespace paxos::detail

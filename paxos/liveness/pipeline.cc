@@ -2,19 +2,10 @@
 
 #include <algorithm>
 #include <iterator>
-#include <utility>
 
 namespace paxos::detail {
-namespace {
-
-// How long a queue may last, in times that an answer takes. A probe idles the link for less than
-// one.
-constexpr int kAnswerTimesBetweenProbes = 8;
-
-}  // namespace
 
 void Pipeline::Add(Request request) {
-  if (requests_.empty() && std::exchange(wants_probe_, false)) queued_since_ = kNever;
   request.bytes_ahead = BytesUnderWay();
   requests_.emplace(request.first, request);
 }
@@ -30,11 +21,8 @@ bool Pipeline::OnAnswer(const WindowBounds& bounds, Instant now, std::uint64_t f
   const bool is_doubtful = given_up_ > 0 && link_.IsQuickest(time);
   if (given_up_ > 0) --given_up_;
   if (request.bytes > 0 && !is_doubtful) {
-    const bool is_single = request.end == first + 1 && bytes < bounds.usual_bytes;
-    if (is_single && request.bytes_ahead == 0) link_.OnRoundTrip(bounds, time);
-    link_.OnAnswer(bounds, request.bytes_ahead + bytes, time);
-    queued_since_ = link_.has_queue() ? std::min(queued_since_, now) : kNever;
-    wants_probe_ |= queued_since_ < now - kAnswerTimesBetweenProbes * time;
+    if (link_.wants_probe() && request.bytes_ahead == 0) link_.OnRoundTrip(bounds, time);
+    link_.OnAnswer(bounds, now, request.bytes_ahead + bytes, time);
   }
   requests_.erase(found);
   return true;
@@ -62,7 +50,7 @@ std::optional<std::uint64_t> Pipeline::NextAfter(std::uint64_t position) const {
 }
 
 std::uint64_t Pipeline::Room(const WindowBounds& bounds) const {
-  if (requests_.size() >= (wants_probe_ ? 1 : kRequestsMax)) return 0;
+  if (requests_.size() >= (link_.wants_probe() ? 1 : kRequestsMax)) return 0;
   const std::uint64_t window = link_.bytes(bounds);
   return window - std::min(window, BytesUnderWay());
 }

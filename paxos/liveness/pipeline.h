@@ -41,17 +41,12 @@ class Pipeline {
   [[nodiscard]] std::optional<std::uint64_t> NextAfter(std::uint64_t position) const;
   // How many more bytes may be asked for.
   [[nodiscard]] std::uint64_t Room(const WindowBounds& bounds) const;
-  // Answers have long seemed to wait in a queue. A link that has become longer looks the same, and
-  // would keep too small a window. So there is no room until all are answered, and the next request
-  // should be as small as can be, to measure the round trip anew.
-  [[nodiscard]] bool wants_probe() const { return wants_probe_; }
   [[nodiscard]] const LinkWindow& link() const { return link_; }
 
   friend bool operator==(const Pipeline&, const Pipeline&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, Pipeline& p, unsigned /*version*/) {
-    ar& Named("under_way", p.requests_) & Named("link", p.link_) & Named("given_up", p.given_up_) &
-        Named("queued_since", p.queued_since_) & Named("wants_probe", p.wants_probe_);
+    ar& Named("under_way", p.requests_) & Named("link", p.link_) & Named("given_up", p.given_up_);
   }
 
  private:
@@ -60,8 +55,6 @@ class Pipeline {
   std::map<std::uint64_t, Request> requests_;  // by `first`
   LinkWindow link_;
   std::size_t given_up_ = 0;  // requests that were cleared, and whose answers may be the next ones
-  Instant queued_since_ = kNever;
-  bool wants_probe_ = false;
 };
 
 }  // namespace paxos::detail

@@ -44,7 +44,7 @@ Pipeline::Request SlotsAhead::Plan(const ReplicaView& view, Slot first, Slot tar
   const std::uint64_t window = pipeline_.link().bytes(BoundsOfFetches(view.options));
   const std::uint64_t bytes = std::min<std::uint64_t>(view.options.fetch_bytes_max, window / 2);
   const std::uint64_t slot_bytes = recent_bytes_ / recent_slots_;
-  const bool is_probe = !is_probed_ || pipeline_.wants_probe();
+  const bool is_probe = !is_probed_ || pipeline_.link().wants_probe();
   const std::uint64_t slots = is_probe ? 1 : (bytes - bytes / 8) / slot_bytes;
   Slot end = std::min(first + std::max<std::uint64_t>(slots, 1), target.next());
   end = std::min(end, early_.FirstHeldAfter(first).value_or(end));

@@ -78,9 +78,16 @@ void Leadership::OnChosen(const ReplicaView& view, Slot slot) {
   if (flight.bytes_ahead <= bounds.bytes_min()) accept_window.OnRoundTrip(bounds, time);
   const std::uint64_t bytes = flight.bytes_ahead + EncodedSizeBound(*flight.entry);
   if (!accept_window.IsLate(bounds, time) || !HasNearQuorum(view))
-    accept_window.OnAnswer(bounds, bytes, time);
+    accept_window.OnAnswer(bounds, view.now, bytes, time);
   else if (last_prompt_beat > flight.sent)
     accept_window.OnDeliveredInTime(bounds, bytes);
+}
+
+// A near quorum needs no probe, which would only make its disks wait.
+WindowLimit Leadership::LimitOfAccepts(const ReplicaView& view) const {
+  const WindowBounds bounds = BoundsOfAccepts(view.options);
+  const bool probes = accept_window.wants_probe() && !HasNearQuorum(view);
+  return {.bytes = probes ? 1 : accept_window.bytes(bounds), .usual_bytes = bounds.usual_bytes};
 }
 
 bool Leadership::HasNearQuorum(const ReplicaView& view) const {

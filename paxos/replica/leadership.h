@@ -41,6 +41,7 @@ struct Leadership {
   [[nodiscard]] bool PushesBack(const ReplicaView& view, Urgency urgency) const;
   // None while the links carry all that comes.
   [[nodiscard]] std::optional<QueueRoom> RoomInQueue(const ReplicaView& view) const;
+  [[nodiscard]] WindowLimit LimitOfAccepts(const ReplicaView& view) const;
   // A quorum has just accepted `slot`, which measures the links for `accept_window`.
   void OnChosen(const ReplicaView& view, Slot slot);
   // A quorum answers heartbeats promptly.

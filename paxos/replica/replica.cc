@@ -7,7 +7,6 @@
 
 #include "paxos/check.h"
 #include "paxos/health.h"
-#include "paxos/liveness/window_bounds.h"
 #include "paxos/members/read_replicas.h"
 
 namespace paxos {
@@ -174,9 +173,7 @@ void Replica::ShedBurst() {
 }
 
 void Replica::OpenSlots() {
-  const detail::WindowBounds bounds = detail::BoundsOfAccepts(options_);
-  proposer_.LimitWindow(
-      {.bytes = leadership_->accept_window.bytes(bounds), .usual_bytes = bounds.usual_bytes});
+  proposer_.LimitWindow(leadership_->LimitOfAccepts(view()));
   if (const auto nodes = std::exchange(leadership_->waiting_raise, std::nullopt))
     RaiseIfUnderstoodBy(*nodes);
   if (auto id = DueInstanceEntry(view()); id && !handover_.IsUnderWay())

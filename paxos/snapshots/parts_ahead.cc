@@ -20,7 +20,7 @@ void PartsAhead::OnAskedFirst(Instant now, std::uint64_t offset) {
 std::optional<std::uint64_t> PartsAhead::AskAhead(const WindowBounds& bounds, Instant now,
                                                   const SnapshotInfo& snapshot) {
   if (part_bytes_ == 0 || pipeline_.Room(bounds) == 0) return std::nullopt;
-  const bool is_probe = !std::exchange(is_probed_, true) || pipeline_.wants_probe();
+  const bool is_probe = !std::exchange(is_probed_, true) || pipeline_.link().wants_probe();
   if (is_probe && next_ + part_bytes_ < snapshot.bytes) {
     pipeline_.Add({.first = snapshot.bytes - 1, .end = snapshot.bytes, .bytes = 1, .asked = now});
     return snapshot.bytes - 1;

@@ -52,9 +52,13 @@ class FarRun final : private SmallWorld {
 
   void FarApart() {
     const Duration round_trip = DrawRoundTrip();
-    for (const Host* each : followers_) Shape(*each, {.delay = round_trip / 2});
     between_commands_ = round_trip / random().Between(20, 40);
-    Load(12 * round_trip);
+    // The quorum is nearer at first, as it is until a near voter fails.
+    const Duration first = round_trip / random().Between(2, 12);
+    for (const Host* each : followers_) Shape(*each, {.delay = first});
+    Load(4 * round_trip);
+    for (const Host* each : followers_) Shape(*each, {.delay = round_trip / 2});
+    Load(20 * round_trip);
     const std::uint64_t chosen = Load(10 * round_trip);
     const auto offered = static_cast<std::uint64_t>(10 * round_trip / between_commands_);
     PAXOS_CHECK("INV-44", chosen >= offered - offered / 10, chosen, offered, round_trip);

@@ -17,7 +17,7 @@ std::uint64_t Settled(detail::LinkWindow& window, Duration round_trip,
   for (int i = 0; i < 10; ++i) {
     const std::uint64_t bytes = window.bytes(kBounds);
     const Duration queue = std::chrono::microseconds(1000 * bytes / bytes_per_millisecond);
-    window.OnAnswer(kBounds, bytes, std::max(round_trip, queue));
+    window.OnAnswer(kBounds, Instant{}, bytes, std::max(round_trip, queue));
   }
   return window.bytes(kBounds);
 }
@@ -43,16 +43,16 @@ TEST(LinkWindowTest, ANearLinkGetsTheUsualWindowHoweverWideItIs) {
 TEST(LinkWindowTest, LittleToSendDoesNotShrinkIt) {
   detail::LinkWindow window;
   Settled(window, 200ms, 10'000);
-  window.OnAnswer(kBounds, 100, 210ms);
+  window.OnAnswer(kBounds, Instant{}, 100, 210ms);
   EXPECT_EQ(window.bytes(kBounds), 4'000'000U);
 }
 
 TEST(LinkWindowTest, AnOutageShrinksItOnlyUntilAnswersArePromptAgain) {
   detail::LinkWindow window;
   Settled(window, 1ms, 1'000'000);
-  window.OnAnswer(kBounds, kBounds.usual_bytes, 24h);
+  window.OnAnswer(kBounds, Instant{}, kBounds.usual_bytes, 24h);
   EXPECT_EQ(window.bytes(kBounds), kBounds.bytes_min());
-  for (int i = 0; i < 2; ++i) window.OnAnswer(kBounds, window.bytes(kBounds), 1ms);
+  for (int i = 0; i < 2; ++i) window.OnAnswer(kBounds, Instant{}, window.bytes(kBounds), 1ms);
   EXPECT_EQ(window.bytes(kBounds), kBounds.usual_bytes);
 }
 
