@@ -73,20 +73,28 @@ void Leadership::OnPings(const ReplicaView& view, NodeId peer) {
 // queue, and a smaller window would just get less done with each slow sync.
 void Leadership::OnChosen(const ReplicaView& view, Slot slot) {
   const WindowBounds bounds = BoundsOfAccepts(view.options);
-  const InFlight& flight = view.proposer.leading()->window.at(slot);
+  const auto& window = view.proposer.leading()->window;
+  const InFlight& flight = window.at(slot);
   const Duration time = view.now - flight.sent;
-  if (flight.bytes_ahead <= bounds.bytes_min()) accept_window.OnRoundTrip(bounds, time);
+  // Accepts that leave together may be answered together, so the first is no measure of the link.
+  const auto next = window.find(slot.next());
+  const bool left_alone = next == window.end() || next->second.sent > flight.sent;
+  if (left_alone && flight.bytes_ahead <= bounds.bytes_min())
+    accept_window.OnRoundTrip(bounds, time);
   const std::uint64_t bytes = flight.bytes_ahead + EncodedSizeBound(*flight.entry);
   if (!accept_window.IsLate(bounds, time) || !HasNearQuorum(view))
     accept_window.OnAnswer(bounds, view.now, bytes, time);
   else if (last_prompt_beat > flight.sent)
     accept_window.OnDeliveredInTime(bounds, bytes);
+  // A near quorum needs no probe, which would only make its disks wait.
+  const bool has_lasted = accept_window.wants_probe() || view.now < full_until;
+  if (has_lasted && accept_window.has_queue() && !HasNearQuorum(view))
+    full_until = view.now + std::max(4 * time, view.options.backlog_wait_max);
 }
 
-// A near quorum needs no probe, which would only make its disks wait.
 WindowLimit Leadership::LimitOfAccepts(const ReplicaView& view) const {
   const WindowBounds bounds = BoundsOfAccepts(view.options);
-  const bool probes = accept_window.wants_probe() && !HasNearQuorum(view);
+  const bool probes = accept_window.wants_probe() && view.now < full_until;
   return {.bytes = probes ? 1 : accept_window.bytes(bounds), .usual_bytes = bounds.usual_bytes};
 }
 
@@ -97,7 +105,8 @@ bool Leadership::HasNearQuorum(const ReplicaView& view) const {
 }
 
 std::optional<QueueRoom> Leadership::RoomInQueue(const ReplicaView& view) const {
-  if (!accept_window.has_queue() || HasNearQuorum(view)) return std::nullopt;
+  const bool is_full = accept_window.has_queue() && !HasNearQuorum(view);
+  if (!is_full && view.now >= full_until) return std::nullopt;
   const WindowBounds bounds = BoundsOfAccepts(view.options);
   const std::uint64_t window = accept_window.bytes(bounds);
   const Duration wait = view.options.backlog_wait_max / 2;

@@ -56,7 +56,7 @@ struct Leadership {
         Named("waiting_raise", l.waiting_raise) & Named("wants_comparison", l.wants_comparison) &
         Named("last_comparison", l.last_comparison) & Named("overworked", l.overworked) &
         Named("far", l.far) & Named("last_prompt_beat", l.last_prompt_beat) &
-        Named("accept_window", l.accept_window);
+        Named("accept_window", l.accept_window) & Named("full_until", l.full_until);
   }
 
   Heartbeats heartbeats;
@@ -77,6 +77,9 @@ struct Leadership {
   Instant last_prompt_beat = Instant::min();
   // Of the links to the quickest quorum.
   LinkWindow accept_window;
+  // Links that have long been full count as full for a while, since a probe drains them, and some
+  // heartbeats pass them quickly.
+  Instant full_until = Instant::min();
 };
 
 }  // namespace paxos::detail
