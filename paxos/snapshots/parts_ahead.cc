@@ -19,9 +19,13 @@ void PartsAhead::OnAskedFirst(Instant now, std::uint64_t offset) {
 // Parts that wait for a slow disk count too, so they cannot pile up.
 std::optional<std::uint64_t> PartsAhead::AskAhead(const WindowBounds& bounds, Instant now,
                                                   const SnapshotInfo& snapshot) {
-  if (part_bytes_ == 0 || pipeline_.Room(bounds) == 0) return std::nullopt;
-  const bool is_probe = !std::exchange(is_probed_, true) || pipeline_.link().wants_probe();
-  if (is_probe && next_ + part_bytes_ < snapshot.bytes) {
+  // The next part follows a probe at once. If it had to be asked for first, the probe would be
+  // lost.
+  const bool is_probing = pipeline_.Find(snapshot.bytes - 1) != nullptr;
+  const bool follows_probe = is_probing && !AwaitedSince(next_) && !held_.contains(next_);
+  if (part_bytes_ == 0 || (pipeline_.Room(bounds) == 0 && !follows_probe)) return std::nullopt;
+  const bool needs_probe = !std::exchange(is_probed_, true) || pipeline_.link().wants_probe();
+  if (needs_probe && !is_probing && next_ + part_bytes_ < snapshot.bytes) {
     pipeline_.Add({.first = snapshot.bytes - 1, .end = snapshot.bytes, .bytes = 1, .asked = now});
     return snapshot.bytes - 1;
   }
