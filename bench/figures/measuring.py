@@ -22,8 +22,7 @@ COMMANDS = {
              "bench/libraries --loads store-write store-read --c 256 --rounds 1",
     "groups": "bench/groups --groups 1 10 100 --c 1000 --rounds 2 --secs 2",
     "thousand": "bench/groups --groups 1000 --c 1000 --rounds 1 --secs 5 --recovery",
-    "failover": "lockbench --spawn 3 --nemesis kill-leader --strikes 20; "
-                "lockbench --spawn 3 --nemesis pause-leader --strikes 30",
+    "failover": "lockbench --spawn 3 --nemesis kill-leader --strikes 20",
     "networks": "bench/networks --rows frozen black-holed --runs 4; "
                 "bench/networks --rows hidden one-way narrow restart far snapshot --runs 2",
     "members": "lockbench --spawn 3 --members replace-all,grow-shrink,wipe,hand-over,stop-leader --repeat 3",

@@ -147,8 +147,7 @@ def failover_table(parts: Parts) -> str:
 
     elections = parts["members"].line("workload", "members")["election_ms"]
     rows = [("killed", "a client gets the next lock", next_grants("kill-leader")),
-            ("frozen", "the other servers commit again", elections),
-            ("frozen", "a client gets the next lock", next_grants("pause-leader"))]
+            ("frozen", "the other servers commit again", elections)]
     return table(["the leader is", "until", "faults", "ms"],
                  [[fault, end, str(len(times)), tables.spread(times)] for fault, end, times in rows])
 
