@@ -77,7 +77,8 @@ def overload(stage: Stage, begin_writer: Callable[[], None]) -> Result:
         half = time.monotonic()
         time.sleep(WATCH_S / 2)
         bytes_per_s = len(stage.events.since("bulk", half)) * BULK_BYTES / (time.monotonic() - half)
-        return {"link_share": bytes_per_s / LINK_BYTES_PER_S, **losses(stage)}
+        result = {"link_share": bytes_per_s / LINK_BYTES_PER_S, **losses(stage)}
+    return result
 
 
 def overload_by(command: str) -> Callable[[Stage], Result]:

@@ -322,6 +322,7 @@ void Injector::HideFromClients(const Server& server, const Fault& fault) {
        fault.lasts);
   world_.Hit(RealMark::kHiddenFromClients);
   ++world_.hidings;
+  for (os::Link* link : links) link->rejects = fault.Pick(3, 2) == 0;
   for (os::Link* link : links) ++link->cuts;
   After(fault.lasts, [this, links] {
     --world_.hidings;

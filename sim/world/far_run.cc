@@ -116,7 +116,14 @@ class FarRun final : private SmallWorld {
     if (random().Chance(1, 2)) network().Cut(follower.id(), leader_->id());
     Load(seconds{2});
     for (int i = 0; i < 3; ++i) ExpectToLearn(follower, seconds{2});
-    for (ReadId id{1}; id <= ReadId{3}; ++id) ExpectToRead(follower, id);
+    for (int i = 0; i < 3; ++i) {
+      Read(follower);
+      ExpectAnswer(follower);
+    }
+    // Reads overlap while commands are chosen.
+    Shape(*leader_, {.delay = milliseconds{30}});
+    for (int i = 0; i < 10; ++i, Load(between_commands_)) Read(follower);
+    ExpectAnswer(follower);
   }
 
  private:
@@ -169,16 +176,24 @@ class FarRun final : private SmallWorld {
     PAXOS_CHECK("INV-9", own.starts_with(state), follower.id());
   }
 
-  void ExpectToRead(Host& follower, ReadId id) {
-    const Slot chosen = leader_->replica()->learner().prefix();
+  void Read(Host& follower) {
+    const ReadId id{chosen_before_read_.size() + 1};
+    chosen_before_read_[id] = leader_->replica()->learner().prefix();
     follower.Do([id](Program& program, Instant at) { program.node().Read(at, id); });
-    Load(milliseconds{700});
-    PAXOS_CHECK("INV-44", last_read_.id == id, follower.id(), id);
-    PAXOS_CHECK("R1", last_read_.slot >= chosen, follower.id(), last_read_.slot, chosen);
   }
 
-  void OnRead(NodeId /*node*/, const Done& outcome) override {
-    if (const auto* ready = std::get_if<ReadReady>(&outcome)) last_read_ = *ready;
+  // To the newest read.
+  void ExpectAnswer(const Host& follower) {
+    Load(milliseconds{700});
+    PAXOS_CHECK("INV-44", last_read_ == chosen_before_read_.rbegin()->first, follower.id(),
+                last_read_);
+  }
+
+  void OnRead(NodeId node, const Done& outcome) override {
+    const auto* ready = std::get_if<ReadReady>(&outcome);
+    if (ready == nullptr || !chosen_before_read_.contains(ready->id)) return;
+    last_read_ = std::max(last_read_, ready->id);
+    PAXOS_CHECK("R1", ready->slot >= chosen_before_read_.at(ready->id), node, outcome);
   }
 
   void OnSend(const Envelope& envelope) override {
@@ -218,7 +233,8 @@ class FarRun final : private SmallWorld {
   Duration between_commands_{};
   ProposalId last_command_{std::uint64_t{1} << 32};  // above those of the SmallWorld
 
-  ReadReady last_read_{};
+  std::map<ReadId, Slot> chosen_before_read_;
+  ReadId last_read_{};
   bool forbids_copies_ = false;
   std::set<std::pair<NodeId, Slot>> accepts_;
   Duration heartbeat_delay_max_ = Duration::max();

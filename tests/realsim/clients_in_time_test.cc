@@ -161,6 +161,17 @@ TEST(ClientsInTimeTest, ClientsThatCannotReachTheLeaderAreRelayed) {
   WithTrio({.has_tls = true}, HideTheLeader);
 }
 
+TEST(ClientsInTimeTest, ClientsWhoseDialsAFirewallRefusesAreRelayed) {
+  for (const Trio::Kind kind : kBothKinds) {
+    WithTrio({.kind = kind}, [](Trio& trio) {
+      os::Link& link = kernel().network.LinkOf(*trio.clients, *trio.machines[trio.leader]);
+      link.rejects = true;
+      ++link.cuts;
+      HideTheLeader(trio);
+    });
+  }
+}
+
 TEST(ClientsInTimeTest, HoldersOutlastAHiddenLeaderAndThenTheirRelay) {
   WithTrio({}, [](Trio& trio) {
     const Callers holders = StartHolders(trio);

@@ -44,7 +44,8 @@ struct Packet {
 
 // From one machine to another.
 struct Link {
-  int cuts = 0;  // above 0, it drops all packets
+  int cuts = 0;          // above 0, it drops all packets
+  bool rejects = false;  // while it is cut, a dial fails at once, as at some firewalls
   Duration extra_delay{};
   std::uint64_t bytes_per_second = 0;  // 0: no limit
 

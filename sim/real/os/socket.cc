@@ -56,6 +56,10 @@ bool Socket::ListensAt(std::uint32_t address) const {
 
 int Socket::Connect(Endpoint remote) {
   if (state_ != State::kNew) return state_ == State::kDialing ? -EALREADY : -EISCONN;
+  if (const Machine* to = TheNetwork().OwnerOf(remote.address)) {
+    const Link& link = TheNetwork().LinkOf(machine_, *to);
+    if (link.cuts > 0 && link.rejects) return -ECONNREFUSED;
+  }
   number_ = TheNetwork().NewConnection();
   remote_ = remote;
   local_ = {IsLoopback(remote.address) ? remote.address : machine_.address, FreePort(number_)};

@@ -126,6 +126,13 @@ TEST_F(WindowsTest, P3_AnAcceptBeyondReachGetsNoVoteButNeedsNoFetch) {
   EXPECT_FALSE(Sent<FetchChosen>(n2));
 }
 
+TEST_F(WindowsTest, C1_ALateAcceptOfADeposedLeaderIsNotChosenByItsSuccessorsMark) {
+  Hear(n3, Accept{B(2, 3), S(21), S(20), EntryOf(2)});
+  Hear(n2, Accept{B(1, 2), S(20), S(19), EntryOf(1)});
+  Hear(n3, Range(S(1), S(19)));
+  EXPECT_EQ(prefix(), S(19));
+}
+
 TEST_F(WindowsTest, C1_AnEarlyAcceptIsNotChosenByTheMarkOfAnotherBallot) {
   Hear(n2, Accept{B(1, 2), S(20), S(19), EntryOf(1)});
   Hear(n3, Heartbeat{B(2, 3), 1, S(20), {}});

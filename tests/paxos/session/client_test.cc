@@ -45,6 +45,14 @@ TEST_F(SessionClientTest, S01_AKeepAliveOnANewConnectionIsANewSending) {
   EXPECT_EQ(valid_until(), now + kSpan);
 }
 
+TEST_F(SessionClientTest, S01_NewsOfALeaderIsNoProofOfLife) {
+  OpenSessionFor(kTtl);
+  const Instant until = valid_until();
+  Pass(seconds{1});
+  EXPECT_TRUE(client.OnNewLeader(now, "elsewhere:1"));
+  EXPECT_EQ(valid_until(), until);
+}
+
 TEST_F(SessionClientTest, S01_AnAnswerToAnEarlierRequestNeverLowersValidity) {
   OpenSessionFor(kTtl);
   Wait();

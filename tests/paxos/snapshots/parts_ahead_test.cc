@@ -38,12 +38,18 @@ class PartsAheadTest : public testing::Test {
         ADD_FAILURE() << "the part at " << next_ << " is not asked for";
         break;
       }
-      now_ = answers_.front().when;
-      EXPECT_TRUE(parts_.OnPart(kBounds, now_, answers_.front().part));
-      parts_.Hold(answers_.front().part);
-      answers_.pop_front();
+      Receive();
     }
     return now_ - begin;
+  }
+
+  // Until nothing more is asked for. Returns the bytes.
+  std::uint64_t ReceiveWithoutStoring() {
+    for (std::uint64_t bytes = 0;;) {
+      while (const auto offset = parts_.AskAhead(kBounds, now_, snapshot_)) Ask(*offset);
+      if (answers_.empty()) return bytes;
+      bytes += Receive();
+    }
   }
 
   Duration round_trip_ = 1ms;
@@ -58,6 +64,15 @@ class PartsAheadTest : public testing::Test {
 
   [[nodiscard]] SnapshotPart PartAt(std::uint64_t offset) const {
     return {snapshot_, offset, std::string(std::min(kPartBytes, snapshot_.bytes - offset), 'x')};
+  }
+
+  std::uint64_t Receive() {
+    const Answer answer = answers_.front();
+    answers_.pop_front();
+    now_ = answer.when;
+    EXPECT_TRUE(parts_.OnPart(kBounds, now_, answer.part));
+    parts_.Hold(answer.part);
+    return answer.part.bytes.size();
   }
 
   void Ask(std::uint64_t offset) {
@@ -86,6 +101,12 @@ TEST_F(PartsAheadTest, TheWindowGrowsAgainWhenTheLinkHasBecomeLonger) {
   round_trip_ = 200ms;
   Take(40);
   EXPECT_LT(Take(80), 12 * round_trip_);
+}
+
+TEST_F(PartsAheadTest, PartsThatWaitForASlowDiskDoNotPileUp) {
+  round_trip_ = 200ms;
+  Take(40);
+  EXPECT_LE(ReceiveWithoutStoring(), kBounds.bytes_max);
 }
 
 }  // namespace
