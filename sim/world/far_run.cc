@@ -121,8 +121,9 @@ class FarRun final : private SmallWorld {
       ExpectAnswer(follower);
     }
     // Reads overlap while commands are chosen.
-    Shape(*leader_, {.delay = milliseconds{30}});
-    for (int i = 0; i < 10; ++i, Load(between_commands_)) Read(follower);
+    Shape(*leader_, {.delay = milliseconds{120}});
+    for (int i = 0; i < 20; ++i, Load(between_commands_)) Read(follower);
+    Load(seconds{1});
     ExpectAnswer(follower);
   }
 
