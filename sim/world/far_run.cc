@@ -102,7 +102,7 @@ class FarRun final : private SmallWorld {
     distant.Start();
     AwaitLearning(distant, missed + random().Between(1, 30));
     Shape(distant, path);
-    Load(seconds{2} + (has_snapshots_ ? 80 : 40) * round_trip);
+    Load(seconds{2} + (has_snapshots_ ? 60 : 40) * round_trip);
     ExpectToLearn(distant, 2 * round_trip);
     for (std::size_t i = 1; i <= hosts().size() / 2; ++i) followers_[i]->Crash(Death::kSilent);
     const std::uint64_t chosen = Load(3 * round_trip);

@@ -23,6 +23,16 @@ TEST(FetchPaceTest, ARequestIsNotRepeatedWithinTwiceTheTimeOfTheLastAnswer) {
   EXPECT_EQ(AfterAnswer(2000, 500'000).held_until(), At(6000));
 }
 
+TEST(FetchPaceTest, TheAnswerToARepeatedRequestIsNotTakenForAQuickLink) {
+  detail::FetchPace pace = AfterAnswer(150, 100);
+  pace.OnAnswer(At(160), 100, {});
+  pace.OnAsked(At(160));
+  EXPECT_EQ(pace.held_until(), At(460));
+  pace.OnAnswer(At(170), 100, {});
+  pace.OnAsked(At(170));
+  EXPECT_EQ(pace.held_until(), At(320));
+}
+
 TEST(FetchPaceTest, AnOutageIsNotTakenForASlowLink) {
   EXPECT_EQ(AfterAnswer(60'000, 10).held_until(), At(61'000));
 }
