@@ -196,6 +196,11 @@ std::string Healing::WhyNotSettled() {
     const std::string name = "node " + std::to_string(each.id().value());
     if (!each.IsUp()) return name + " is down";
     if (log.applied(each.id()) < to_apply_) return name + " lags behind";
+    // It has learned from a peer, and must depose the leader when it hears it.
+    if (const Replica* replica = each.replica();
+        replica != nullptr && !replica->leader_hint() &&
+        replica->acceptor().promised() > leader->replica()->acceptor().promised())
+      return name + " has promised a higher ballot than the leader's";
     const bool is_level = log.applied(each.id()) == log.applied(leader->id());
     if (is_level && each.program()->Snapshot() != leader->program()->Snapshot())
       return name + " differs from the leader: is Apply deterministic, and Snapshot complete?";
