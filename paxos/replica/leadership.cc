@@ -7,6 +7,11 @@
 #include "paxos/liveness/window_bounds.h"
 
 namespace paxos::detail {
+namespace {
+
+constexpr int kBeatsOfFarness = 4;
+
+}  // namespace
 
 void Leadership::Beat(const ReplicaView& view, Outbox& outbox,
                       std::map<NodeId, PersistSeq> gossip) {
@@ -40,9 +45,10 @@ void Leadership::OnAck(const ReplicaView& view, Outbox& outbox, NodeId from,
     overworked.insert(from);
   // During a rest, a round for reads may have left long after the heartbeat that it counts as.
   if (view.election.pings().empty() || heartbeats.IsTimed(message.round)) {
-    if (!then || view.now - heartbeats.WhenSent(message.round) > view.options.heartbeat_interval)
-      far.insert(from);
-    else
+    const Duration interval = view.options.heartbeat_interval;
+    if (!then || view.now - heartbeats.WhenSent(message.round) > interval)
+      far[from] = view.now;
+    else if (far.contains(from) && view.now - far.at(from) > kBeatsOfFarness * interval)
       far.erase(from);
     if (from != view.self() && !far.contains(from))
       last_prompt_beat = std::max(last_prompt_beat, heartbeats.WhenSent(message.round));
@@ -84,7 +90,7 @@ void Leadership::OnChosen(const ReplicaView& view, Slot slot) {
   const std::uint64_t bytes = flight.bytes_ahead + EncodedSizeBound(*flight.entry);
   if (!accept_window.IsLate(bounds, time) || !HasNearQuorum(view))
     accept_window.OnAnswer(bounds, view.now, bytes, time);
-  else if (last_prompt_beat > flight.sent)
+  else if (last_prompt_beat > flight.sent && view.now >= full_until)
     accept_window.OnDeliveredInTime(bounds, bytes);
   // A near quorum needs no probe, which would only make its disks wait.
   const bool has_lasted = accept_window.wants_probe() || view.now < full_until;

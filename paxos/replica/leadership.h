@@ -71,8 +71,10 @@ struct Leadership {
   Slot last_comparison;
   // Followers whose last ack has asked for no more work.
   std::set<NodeId> overworked;
-  // Followers whose last ack took longer than a heartbeat interval.
-  std::set<NodeId> far;
+  // Followers with an ack that took longer than a heartbeat interval, and when it came. They stay
+  // for a few intervals: on a full link, the heartbeat that leaves as it drains is answered at
+  // once.
+  std::map<NodeId, Instant> far;
   // When the last heartbeat left that a follower has answered within that time.
   Instant last_prompt_beat = Instant::min();
   // Of the links to the quickest quorum.
