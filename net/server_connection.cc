@@ -33,6 +33,27 @@ void ServerConnection::Open(const std::string& endpoint, const ClientProtocol& p
   DialEvents& self = *this;
   dial_ = std::make_unique<Dial>(runtime_, *address, protocol.dial,
                                  WithPortFrames(protocol.greeting), self);
+  if (protocol.redial_after > Duration{}) RedialLater(*address, protocol);
+}
+
+void ServerConnection::RedialLater(const Address& address, const ClientProtocol& protocol) {
+  next_redial_.SetAfter(protocol.redial_after, [this, address, protocol] {
+    Redial& next = redials_.emplace_back(*this, (std::ssize(redials_) + 1) * protocol.redial_after);
+    next.dial.emplace(runtime_, address, protocol.dial, WithPortFrames(protocol.greeting), next);
+    if (std::ssize(redials_) < kRedialsMax) RedialLater(address, protocol);
+  });
+}
+
+void ServerConnection::Redial::OnConnected(std::unique_ptr<Connection> connection,
+                                           const Hello& theirs) {
+  owner.lost_time_ = delay;
+  owner.OnConnected(std::move(connection), theirs);
+}
+
+void ServerConnection::EndDials() {
+  dial_.reset();
+  next_redial_.Cancel();
+  redials_.clear();
 }
 
 void ServerConnection::OpenRelayed(int fd, const std::string& endpoint,
@@ -44,12 +65,13 @@ void ServerConnection::OpenRelayed(int fd, const std::string& endpoint,
 }
 
 void ServerConnection::Close() {
-  dial_.reset();
+  EndDials();
   connection_.reset();
+  lost_time_ = {};
 }
 
 void ServerConnection::OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) {
-  dial_.reset();
+  EndDials();
   connection_ = std::move(connection);
   connection_->SetHandler(*this);
   const Status accepted = events_.OnConnected(*connection_, theirs);

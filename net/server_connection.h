@@ -4,11 +4,14 @@
 
 #include <cstdint>
 #include <initializer_list>
+#include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "net/peers/dial.h"
+#include "net/runtime.h"
 
 namespace paxos::net::detail {
 
@@ -21,7 +24,12 @@ Greeting GreetingOfClient(ClusterId cluster,
 struct ClientProtocol {
   Greeting greeting{};
   DialOptions dial{};
+  // A balancer may pass a dial to a server that hangs. If this is above 0, a further dial begins
+  // after each such time, up to kRedialsMax of them. The one that is greeted first is taken.
+  Duration redial_after{};
 };
+
+inline constexpr int kRedialsMax = 6;
 
 // An attempt ends with one call of OnNotConnected or OnClosed, unless its owner ends it first. The
 // ServerConnection is closed by then, and these two may open it again.
@@ -56,8 +64,23 @@ class ServerConnection final : private DialEvents, private ConnectionHandler {
     return is_connected() && connection_->Send(type, group, payload);
   }
   [[nodiscard]] bool is_connected() const { return connection_ != nullptr; }
+  // How long the attempt had lasted when the dial began that has succeeded.
+  [[nodiscard]] Duration lost_time() const { return lost_time_; }
 
  private:
+  // Only the first dial can fail the attempt. A later one may be refused for being one too many.
+  struct Redial final : DialEvents {
+    Redial(ServerConnection& of, Duration after) : owner(of), delay(after) {}
+    void OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) override;
+    void OnDialFailed(DialFailure /*how*/, const Status& /*why*/) override {}
+
+    ServerConnection& owner;
+    const Duration delay;
+    std::optional<Dial> dial;
+  };
+
+  void RedialLater(const Address& address, const ClientProtocol& protocol);
+  void EndDials();
   void OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) override;
   void OnDialFailed(DialFailure how, const Status& why) override;
   Status OnFrame(Connection& connection, const Frame& frame) override;
@@ -66,6 +89,9 @@ class ServerConnection final : private DialEvents, private ConnectionHandler {
   Runtime& runtime_;
   ServerConnectionEvents& events_;
   std::unique_ptr<Dial> dial_;
+  std::list<Redial> redials_;
+  Timer next_redial_{runtime_};
+  Duration lost_time_{};
   std::unique_ptr<Connection> connection_;
 };
 

@@ -40,7 +40,10 @@ class LeaderSearch {
     const Instant give_up = Now() + call_.patience;
     while (true) {
       MembersLink* found = AskAll(whom);
-      if (found == nullptr && whom == Whom::kLeaderIfAny) found = Newest();
+      if (found == nullptr && whom == Whom::kLeaderIfAny) {
+        if (!informant_.empty()) found = AskAll(whom);  // with a relay this time
+        if (found == nullptr) found = Newest();
+      }
       if (found != nullptr) return found;
       if (IsOver()) return Over();
       Status trouble = Trouble();
@@ -87,7 +90,8 @@ class LeaderSearch {
     walk_.BeginRound();
     while (!IsOver()) {
       while (const std::optional<std::string> endpoint = walk_.Next())
-        links_.emplace_back(runtime_, *endpoint, identity_);
+        links_.emplace_back(runtime_, *endpoint, identity_, MembersRequest{},
+                            *endpoint == leader_address_ ? informant_ : "");
       const std::ptrdiff_t done = CountDone();
       for (MembersLink& link : links_) {
         const MembersResult* result = ListingOf(link);
@@ -95,6 +99,7 @@ class LeaderSearch {
         if (whom == Whom::kFirstToAnswer) return &link;
         Learn(result->members);
         if (IsOfALeader(result)) return &link;
+        NoteLeader(result->members, link.endpoint());
       }
       if (walk_.has_next()) continue;
       if (done == std::ssize(links_)) break;
@@ -150,6 +155,15 @@ class LeaderSearch {
     for (const paxos::MemberStatus& each : members.members) walk_.Learn(each.member.client_address);
   }
 
+  // The server that has named the leader may relay to it.
+  void NoteLeader(const paxos::MembersStatus& members, const std::string& informant) {
+    for (const paxos::MemberStatus& each : members.members) {
+      if (each.member.node != members.leader) continue;
+      leader_address_ = each.member.client_address;
+      informant_ = informant;
+    }
+  }
+
   [[nodiscard]] std::ptrdiff_t CountDone() const {
     return std::ranges::count_if(links_, &MembersLink::is_done);
   }
@@ -170,6 +184,8 @@ class LeaderSearch {
   const MembersCall& call_;
   ClientIdentity identity_;
   paxos::net::detail::ServerWalk walk_;
+  std::string leader_address_;
+  std::string informant_;
   const Instant end_;
   paxos::net::Runtime runtime_;
   std::list<MembersLink> links_;  // in the order of the walk

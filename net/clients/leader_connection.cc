@@ -9,12 +9,27 @@ using paxos::detail::LeaderNews;
 
 // A dial that takes longer may be to a leader that has frozen.
 constexpr Duration kDialPatience = std::chrono::milliseconds{250};
+constexpr Duration kBetweenRedialsMin = std::chrono::milliseconds{100};
 
 }  // namespace
 
 LeaderConnection::LeaderConnection(Runtime& runtime, SessionClient& client, ClientAccess access,
                                    ServerConnectionEvents& events)
-    : runtime_(runtime), client_(client), access_(std::move(access)), events_(events) {}
+    : runtime_(runtime),
+      client_(client),
+      access_(WithRedials(std::move(access))),
+      events_(events) {}
+
+// The channels of a trunk would all lead to the same host.
+ClientAccess LeaderConnection::WithRedials(ClientAccess access) const {
+  access.protocol_at = [this, given = std::move(access.protocol_at)](const std::string& endpoint) {
+    ClientProtocol protocol = given(endpoint);
+    if (protocol.dial.trunks == nullptr && client_.link().IsWorthRedials(endpoint))
+      protocol.redial_after = server_ ? kBetweenRedialsMin + paths_.connect_time() : kDialPatience;
+    return protocol;
+  };
+  return access;
+}
 
 // ---- the connection -------------------------------------------------------------------------
 

@@ -42,6 +42,7 @@ class LeaderConnection final : private ServerConnectionEvents {
   Instant EndTurn(Instant now);
 
  private:
+  [[nodiscard]] ClientAccess WithRedials(ClientAccess access) const;
   SilenceWatch::Advice Advise(Instant now);
   void LookOut();
   [[nodiscard]] bool IsOfUseAsLookout(const Hello& other) const;

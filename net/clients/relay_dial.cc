@@ -32,8 +32,9 @@ Status RelayDial::OnFrame(const Frame& frame) {
   const bool was_encrypted = connected_->is_encrypted();
   const std::optional<AcceptedSocket> socket = connected_->socket().Release();
   if (!socket) return Status::Ok();  // OnClosed follows
+  const Socket made{socket->fd, was_encrypted, connection_.lost_time()};
   connection_.Close();
-  End(Socket{socket->fd, was_encrypted});
+  End(made);
   return Status::Ok();
 }
 

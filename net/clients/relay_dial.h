@@ -15,6 +15,7 @@ class RelayDial final : private ServerConnectionEvents {
   struct Socket {
     int fd = -1;                 // to be taken over
     bool was_encrypted = false;  // the request
+    Duration lost_time{};        // as in ServerConnection
   };
   // Called once, and perhaps by Begin. It may destroy the RelayDial.
   using OnEnd = std::function<void(const Result<Socket>& socket)>;

@@ -63,6 +63,7 @@ void TwoPaths::AskRelay() {
 
 void TwoPaths::OnRelaying(const Result<RelayDial::Socket>& socket) {
   if (!socket) return OnFailed(relayed_, socket.error());
+  relayed_.began += socket->lost_time;
   ClientProtocol protocol = access_.protocol_at(endpoint_);
   if (!socket->was_encrypted) protocol.dial.tls = nullptr;  // it has fallen back to plain
   relayed_.connection.OpenRelayed(socket->fd, endpoint_, protocol);
@@ -72,7 +73,7 @@ Status TwoPaths::Path::OnConnected(Connection& made, const Hello& theirs) {
   if (Status admitted = paths.access_.LogIn(made, theirs); !admitted.ok()) return admitted;
   (this == &paths.direct_ ? paths.relayed_ : paths.direct_).connection.Close();
   paths.EndRelay();
-  paths.connect_time_ = Now() - began;
+  paths.connect_time_ = Now() - began - connection.lost_time();
   const Status taken = paths.events_.OnConnected(made, theirs);
   if (!taken.ok()) paths.direct_failure_ = taken;
   return taken;

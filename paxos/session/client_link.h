@@ -69,6 +69,12 @@ class ClientLink {
   [[nodiscard]] std::vector<std::string> OtherServers() const {
     return endpoints_.Others(endpoint_);
   }
+  // A dial that hangs there may succeed if it is made again. But after more failures than an
+  // election causes, the servers may be crowded, and further dials would only add to that.
+  [[nodiscard]] bool IsWorthRedials(const std::string& address) const {
+    constexpr std::uint32_t kFailuresMax = 12;
+    return failures_ < kFailuresMax && endpoints_.IsLikelyABalancer(address);
+  }
 
   void OnConnected();
   // Closed, refused or hung: try the next server.

@@ -1,6 +1,7 @@
 // How soon clients are served when a server freezes or a path breaks, tried on the real programs.
 #include <thread>
 
+#include "lockservice/client/members_io.h"
 #include "tests/realsim/trio.h"
 
 namespace paxos::sim::os::clients_in_time_test {
@@ -196,9 +197,35 @@ TEST(ClientsInTimeTest, ABalancersOneAddressIsEnoughAlsoForAFailover) {
       Settle(callers);
       kernel().scheduler.Freeze(*trio.processes[trio.leader]);
       Pass(8s);
-      CheckGaps(callers, 5s);
+      CheckGaps(callers, kUntilRelayed);
     });
   }
+}
+
+TEST(ClientsInTimeTest, HoldersBehindABalancerOutlastASilentLeader) {
+  WithTrio({}, [](Trio& trio) {
+    trio.PutBehindABalancer();
+    Callers holders;
+    for (int i = 0; i < 24; ++i, Pass(70ms)) holders.push_back(&StartHolder(trio, 5s));
+    Settle(holders);
+    kernel().scheduler.Freeze(*trio.processes[trio.leader]);
+    Pass(7s);
+    CheckGaps(holders, 50ms);
+  });
+}
+
+TEST(ClientsInTimeTest, AnOperatorReachesTheLeaderThroughAFollower) {
+  WithTrio({}, [](Trio& trio) {
+    Trio::CutBothWays(*trio.machines[trio.leader], *trio.clients);
+    bool& is_answered = *new bool(false);
+    kernel().processes.Start(*trio.clients, "operator", [&trio, &is_answered] {
+      const lockservice::MembersCall call{.endpoints = {Trio::AddressOf(trio.follower())}};
+      is_answered = lockservice::AskLeaderForMembers(call).has_value();
+      return 0;
+    });
+    Pass(kUntilRelayed);
+    PAXOS_CHECK("TRIO", is_answered);
+  });
 }
 
 TEST(ClientsInTimeTest, AServiceThatTheLeaderCannotReachGoesOnCalling) {

@@ -22,15 +22,31 @@ constexpr std::uint32_t kListingBytesMax = 256 * 1024;
 }  // namespace
 
 MembersLink::MembersLink(paxos::net::Runtime& runtime, std::string endpoint,
-                         ClientIdentity identity, RequestBody first)
+                         ClientIdentity identity, RequestBody first, const std::string& relay)
     : endpoint_(std::move(endpoint)),
       identity_(std::move(identity)),
       first_(std::move(first)),
       silence_(runtime),
-      connection_(runtime, *this) {
-  auto protocol = detail::ProtocolFor(identity_, identity_.cluster, kListingBytesMax);
-  protocol.dial.connection.greeting_time_max = kLinkSilenceMax;
-  connection_.Open(endpoint_, protocol);
+      connection_(runtime, access_, *this) {
+  connection_.Open(endpoint_, relay);
+}
+
+// [U1] An older server would close the connection without a word.
+paxos::net::detail::ClientAccess MembersLink::MakeAccess() {
+  const auto protocol_at = [this](const std::string& /*endpoint*/) {
+    auto protocol = detail::ProtocolFor(identity_, identity_.cluster, kListingBytesMax);
+    protocol.dial.connection.greeting_time_max = kLinkSilenceMax;
+    return protocol;
+  };
+  const auto log_in = [this](Connection& connection, const Hello& theirs) {
+    failure_ =
+        theirs.levels.machine < kMembersClientLevel
+            ? Status(ErrorCode::kForeign, "it runs an older version, whose members cannot change")
+            : ShowToken(identity_, connection, theirs);
+    if (!failure_.ok()) node_ = theirs.node;
+    return failure_;
+  };
+  return {.protocol_at = protocol_at, .log_in = log_in};
 }
 
 void MembersLink::Ask(RequestBody request) {
@@ -41,15 +57,10 @@ void MembersLink::Ask(RequestBody request) {
                     [this] { failure_ = Status(ErrorCode::kUnavailable, "it does not answer"); });
 }
 
-// [U1] An older server would close the connection without a word.
-Status MembersLink::OnConnected(Connection& connection, const Hello& theirs) {
+Status MembersLink::OnConnected(Connection& /*connection*/, const Hello& theirs) {
   node_ = theirs.node;
-  failure_ =
-      theirs.levels.machine < kMembersClientLevel
-          ? Status(ErrorCode::kForeign, "it runs an older version, whose members cannot change")
-          : ShowToken(identity_, connection, theirs);
   Ask(first_);
-  return failure_;
+  return Status::Ok();
 }
 
 void MembersLink::OnNotConnected(const Status& why) {

@@ -7,16 +7,16 @@
 
 #include "lockservice/client/identity_io.h"
 #include "lockservice/protocol.h"
+#include "net/clients/two_paths.h"
 #include "net/runtime.h"
-#include "net/server_connection.h"
 
 namespace lockservice {
 
 class MembersLink final : private paxos::net::detail::ServerConnectionEvents {
  public:
-  // Connects, and asks `first`. `runtime` must outlive it.
+  // Connects, and asks `first`. `runtime` must outlive it. `relay` is as in TwoPaths::Open.
   MembersLink(paxos::net::Runtime& runtime, std::string endpoint, ClientIdentity identity,
-              RequestBody first = MembersRequest{});
+              RequestBody first = MembersRequest{}, const std::string& relay = {});
 
   // Only after an answer.
   void Ask(RequestBody request);
@@ -35,6 +35,7 @@ class MembersLink final : private paxos::net::detail::ServerConnectionEvents {
   [[nodiscard]] paxos::NodeId node() const { return node_; }
 
  private:
+  [[nodiscard]] paxos::net::detail::ClientAccess MakeAccess();
   paxos::Status OnConnected(paxos::net::Connection& connection,
                             const paxos::net::Hello& theirs) override;
   void OnNotConnected(const paxos::Status& why) override;
@@ -45,7 +46,8 @@ class MembersLink final : private paxos::net::detail::ServerConnectionEvents {
   const ClientIdentity identity_;
   const RequestBody first_;
   paxos::net::Timer silence_;
-  paxos::net::detail::ServerConnection connection_;
+  const paxos::net::detail::ClientAccess access_ = MakeAccess();
+  paxos::net::detail::TwoPaths connection_;
   paxos::NodeId node_{};
   RequestId asked_{};
   std::optional<ResponseBody> answer_;

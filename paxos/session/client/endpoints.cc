@@ -117,6 +117,13 @@ void ClientEndpoints::OnRelayedBy(const std::string& address) {
     std::rotate(entries_.begin(), entry, entry + 1);
 }
 
+bool ClientEndpoints::IsLikelyABalancer(const std::string& address) const {
+  constexpr std::ptrdiff_t kServersMin = 3;
+  const auto entry = std::ranges::find(entries_, address, &Entry::address);
+  return entry != entries_.end() && entry->is_given && !entry->is_listed &&
+         std::ranges::count_if(entries_, &Entry::is_given) < kServersMin;
+}
+
 std::vector<std::string> ClientEndpoints::Others(const std::string& own) const {
   Entries others;
   for (const Entry& entry : entries_) {
@@ -124,10 +131,15 @@ std::vector<std::string> ClientEndpoints::Others(const std::string& own) const {
     if (entry.address != own || (may_be_balancer && entries_.size() > 1)) others.push_back(entry);
   }
   std::ranges::stable_sort(others, {}, [&](const Entry& e) {
-    return std::tuple(e.address == own, e.has_failed, e.is_aside, !e.is_given);
+    if (IsLikelyABalancer(e.address))
+      return std::tuple(false, false, false, false, e.address == own);
+    return std::tuple(true, e.address == own, e.has_failed, e.is_aside, !e.is_given);
   });
   std::vector<std::string> addresses;
   for (Entry& entry : others) addresses.push_back(std::move(entry.address));
+  // From behind a balancer, the others lead nowhere. But it may only be another name of a server.
+  if (addresses.size() > 2 && IsLikelyABalancer(addresses.front()))
+    addresses.insert(addresses.begin() + 2, std::string(addresses.front()));
   return addresses;
 }
 

@@ -49,8 +49,10 @@ class ClientEndpoints {
   // The search is over.
   void OnProgress() { searches_since_.reset(); }
 
+  // It was given, is in no list, and too few were given for each server to have one.
+  [[nodiscard]] bool IsLikelyABalancer(const std::string& address) const;
   // Where a client at `own` may find another server, the most promising address first. A given
-  // address that is in no list may be that of a balancer, so `own` may be the last one.
+  // address that is in no list may be that of a balancer, so `own` may be among them.
   [[nodiscard]] std::vector<std::string> Others(const std::string& own) const;
 
   // The current address was set aside, and was tried between two others that are not.
