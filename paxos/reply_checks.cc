@@ -15,11 +15,15 @@ bool Differ(const std::map<NodeId, std::uint32_t>& replies) {
 }  // namespace
 
 void ReplyChecks::OnCheck(NodeId node, const ReplyCheck& check) {
-  checks_[check.index][node] = check.replies;
+  std::map<NodeId, std::uint32_t>& replies =
+      checks_.try_emplace(checks_.end(), check.index)->second;
+  replies[node] = check.replies;
+  has_differed_ = has_differed_ || Differ(replies);
   if (checks_.size() > kChecksMax) checks_.erase(checks_.begin());
 }
 
 bool ReplyChecks::DiffersAt(CommandIndex index) const {
+  if (!has_differed_) return false;
   const auto found = checks_.find(index);
   return found != checks_.end() && Differ(found->second);
 }
@@ -38,6 +42,7 @@ std::optional<CommandIndex> ReplyChecks::WhereAstray(const Membership& members) 
 }
 
 std::optional<CommandIndex> ReplyChecks::WhereAnyDiffers() const {
+  if (!has_differed_) return std::nullopt;
   for (const auto& [index, replies] : checks_)
     if (Differ(replies)) return index;
   return std::nullopt;

@@ -75,7 +75,7 @@ class ReplyChecks {
   friend bool operator==(const ReplyChecks&, const ReplyChecks&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, ReplyChecks& c, unsigned /*version*/) {
-    ar& Named("reply_checks", c.checks_);
+    ar& Named("reply_checks", c.checks_) & Named("has_differed", c.has_differed_);
   }
 
  private:
@@ -85,6 +85,7 @@ class ReplyChecks {
   NodeId self_;
   std::uint64_t commands_apart_;
   std::map<CommandIndex, std::map<NodeId, std::uint32_t>> checks_;
+  bool has_differed_ = false;  // spares each status a walk through all of them
 };
 
 }  // namespace paxos

@@ -31,7 +31,7 @@ void LogTail::Add(const std::vector<Record>& batch) {
 }
 
 void LogTail::Store(const AcceptedEntry& stored) {
-  if (stored.slot > chosen_prefix_) slots_.insert_or_assign(stored.slot, stored);
+  if (stored.slot > chosen_prefix_) slots_.insert_or_assign(slots_.end(), stored.slot, stored);
 }
 
 void LogTail::MarkChosen(Slot prefix) { chosen_prefix_ = std::max(chosen_prefix_, prefix); }
@@ -41,7 +41,9 @@ void LogTail::Forget(Slot last) { slots_.erase(slots_.begin(), slots_.upper_boun
 // The checksum is FNV-1a, of whole numbers in place of bytes. It is stored, so it must not change.
 LogHead LogTail::head() const {
   std::uint64_t votes = 0xcbf29ce484222325;
-  for (auto at = slots_.upper_bound(chosen_prefix_); at != slots_.end(); ++at) {
+  auto at = slots_.end();  // few slots are above the prefix, and many may be below
+  while (at != slots_.begin() && std::prev(at)->first > chosen_prefix_) --at;
+  for (; at != slots_.end(); ++at) {
     const Ballot& ballot = at->second.ballot;
     for (const std::uint64_t number : {at->first.value(), ballot.round, ballot.node.value()})
       votes = (votes ^ number) * 0x100000001b3;
