@@ -1,6 +1,7 @@
 #include "net/inbox.h"
 
 #include <sys/eventfd.h>
+#include <unistd.h>
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/io_context.hpp>
@@ -10,34 +11,51 @@
 #include <system_error>
 #include <utility>
 
+#include "paxos/wakeups.h"
+
 namespace paxos::net {
 namespace {
 
-int OpenEvent() {
-  const int fd = ::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-  if (fd < 0) throw std::system_error(errno, std::system_category(), "eventfd");
-  return fd;
-}
-
-// An eventfd that Asio reads for ever.
-class Doorbell : public std::enable_shared_from_this<Doorbell> {
+// A wake-up that was put off may ring it when its loop is gone.
+class Event {
  public:
-  explicit Doorbell(boost::asio::io_context& io) : event_(io), fd_(OpenEvent()) {
-    event_.assign(fd_);
+  Event() : fd_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
+    if (fd_ < 0) throw std::system_error(errno, std::system_category(), "eventfd");
   }
+  ~Event() { ::close(fd_); }
+  Event(const Event&) = delete;
+  Event& operator=(const Event&) = delete;
 
-  void Listen() {
-    event_.async_read_some(boost::asio::buffer(&rings_, sizeof rings_),
-                           [weak = weak_from_this()](const auto& /*error*/, std::size_t /*bytes*/) {
-                             if (const auto self = weak.lock()) self->Listen();
-                           });
-  }
+  [[nodiscard]] int fd() const { return fd_; }
   // A counter that is full wakes as well, so a failed write is none.
   void Ring() const { ::eventfd_write(fd_, 1); }
 
  private:
-  boost::asio::posix::stream_descriptor event_;  // closes `fd_`
   const int fd_;
+};
+
+// An eventfd that Asio reads for ever.
+class Doorbell : public std::enable_shared_from_this<Doorbell> {
+ public:
+  explicit Doorbell(boost::asio::io_context& io) : reader_(io, event_->fd()) {}
+  ~Doorbell() { reader_.release(); }
+  Doorbell(const Doorbell&) = delete;
+  Doorbell& operator=(const Doorbell&) = delete;
+
+  void Listen() {
+    reader_.async_read_some(
+        boost::asio::buffer(&rings_, sizeof rings_),
+        [weak = weak_from_this()](const auto& /*error*/, std::size_t /*bytes*/) {
+          if (const auto self = weak.lock()) self->Listen();
+        });
+  }
+  void Ring() const {
+    paxos::detail::GatheredWakeups::Wake([event = event_] { event->Ring(); });
+  }
+
+ private:
+  const std::shared_ptr<Event> event_ = std::make_shared<Event>();
+  boost::asio::posix::stream_descriptor reader_;
   std::uint64_t rings_ = 0;  // of no interest
 };
 
@@ -62,7 +80,7 @@ void Inbox::Post(std::function<void()> function) {
 }
 
 void Inbox::Wake() {
-  if (is_asleep_.exchange(false)) wake_();
+  if (is_asleep_ && is_asleep_.exchange(false)) wake_();
 }
 
 bool Inbox::IsEmpty() {

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "net/shared_reactor.h"
 #include "paxos/check.h"
 
 namespace paxos::net::detail {
@@ -72,7 +73,11 @@ void Loop::Start(Runtime::AtStop tear_down, std::function<void()> when_gone) {
   if (elsewhere_ && io_ != nullptr) {
     return ShareRuntime()->Start([this, end](const std::exception_ptr& thrown) {
       at_stop_();
-      elsewhere_([end, thrown] { end(thrown); });
+      // The end may destroy this loop before the call returns.
+      const auto leave = [elsewhere = elsewhere_, end, thrown] {
+        elsewhere([end, thrown] { end(thrown); });
+      };
+      runtime_.tenant() != nullptr ? runtime_.tenant()->AfterErrands(leave) : leave();
     });
   }
   if (io_ != nullptr) return ShareRuntime()->Start(std::move(end));

@@ -7,7 +7,6 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <csignal>
-#include <deque>
 #include <limits>
 #include <map>
 #include <mutex>
@@ -17,10 +16,10 @@
 #include <thread>
 #include <utility>
 
-#include "net/deputy.h"
 #include "net/descriptors.h"
 #include "net/inbox.h"
-#include "net/loop.h"
+#include "net/reactor.h"
+#include "net/shared_reactor.h"
 #include "net/signals.h"
 #include "net/slices.h"
 #include "net/turn_watch.h"
@@ -54,60 +53,60 @@ std::uint64_t DrawFromSystem() {
   return high << 32 | device();
 }
 
-// Runs the turns of a hosted runtime as handlers, which may outlive the runtime.
-class Runtime::Hosting : public std::enable_shared_from_this<Hosting> {
+// Runs the turns of a hosted runtime: on a shared reactor, or as handlers. These may outlive the
+// runtime.
+class Runtime::Hosting final : public detail::Tenant, public std::enable_shared_from_this<Hosting> {
  public:
+  explicit Hosting(detail::SharedReactor* shared) : shared_(shared) {}
+
   void Start(State& state, const boost::asio::any_io_executor& executor, AtStop at_stop);
   // From any thread.
   void PostTurn();
   void Finish();
   // No turn runs after this.
   void Leave();
+  // Null on the program's io_context.
+  [[nodiscard]] detail::SharedReactor* shared() const { return shared_; }
 
  private:
+  void RunTurn() override;
   void Run(void (State::*turn)());
 
+  detail::SharedReactor* const shared_;
   boost::asio::any_io_executor executor_;
   std::recursive_mutex mutex_;  // held during a turn and `at_stop_`, which may call Leave
   State* state_ = nullptr;      // from the start to the stop
   bool is_in_turn_ = false;
+  std::thread::id last_thread_;
   Instant turn_ended_at_{};
   AtStop at_stop_;
 };
 
-struct Runtime::State {
-  // Can drop the program's handlers while the runtime, which they may refer to, is still there.
-  struct OwnContext : boost::asio::io_context {
-    using io_context::io_context;
-    using io_context::shutdown;
-  };
-
-  // The hint says that one thread runs it at a time. Others may still post.
+struct Runtime::State final : detail::Reactor::Turns {
   explicit State(const RuntimeOptions& limits)
       : options(limits),
-        own_io(std::in_place, BOOST_ASIO_CONCURRENCY_HINT_1),
-        io(*own_io),
-        inbox(std::make_shared<Inbox>(io)),
+        reactor(std::in_place, *this, limits.errand_patience),
+        io(reactor->io()),
+        inbox(reactor->inbox()),
         descriptors(io, [] {}) {}
 
   State(boost::asio::io_context& host, const RuntimeOptions& limits)
       : options(limits),
         io(host),
-        hosting(std::make_shared<Hosting>()),
+        hosting(std::make_shared<Hosting>(detail::SharedReactor::Of(host))),
         inbox(std::make_shared<Inbox>([turns = hosting] { turns->PostTurn(); })),
         descriptors(io, [woken = inbox] { woken->Wake(); }) {}
 
   // Functions may own connections, which cancel timers, forget sockets and post when they go.
-  ~State() {
+  ~State() override {
     if (hosting != nullptr) hosting->Leave();
-    deputy.reset();
-    errands.clear();
+    if (reactor) reactor->DropErrands();
     while (!timers.empty()) timers.extract(timers.begin());
     to_flush.clear();
     signals.reset();
     wake_timer.reset();
     descriptors.Clear();
-    if (own_io) own_io->shutdown();
+    if (reactor) reactor->DropHandlers();
     inbox->Clear();
   }
 
@@ -116,15 +115,13 @@ struct Runtime::State {
     if (hosting != nullptr) inbox->Wake();
   }
 
-  void StartDeputy();
-  void RunOnStandby(void (State::*step)());
-  void RunErrands();
-  void TellOfStop();
-  void WaitAndRunTurn();
+  bool PrepareToSleep() override;
+  void RunTurn() override;
+  [[nodiscard]] bool is_stopped() const override { return stopped; }
+  void TellOfStop() override;
+  void OnErrandOver() override { is_turn_due = true; }
   void RunHostedTurn();
   void RunLastTurn();
-  bool PrepareToSleep();
-  void RunTurn();
   void ServeDescriptors();
   void EndTurn();
   void TellOfSuspend(const KernelClocks& clocks);
@@ -150,7 +147,7 @@ struct Runtime::State {
   std::atomic<bool> stopped = false;
 
   // Below what functions that are dropped with them still refer to.
-  std::optional<OwnContext> own_io;  // this or `hosting`
+  std::optional<detail::Reactor> reactor;  // this or `hosting`
   boost::asio::io_context& io;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work{io.get_executor()};
   const std::shared_ptr<Hosting> hosting;
@@ -159,64 +156,13 @@ struct Runtime::State {
   std::optional<detail::WakeTimer> wake_timer{std::in_place, io, [this] { WantTurn(); }};
   bool is_turn_due = false;  // without the timer
   std::optional<Signals> signals;
-  struct Errand {
-    std::function<void()> work{};
-    std::function<void()> then{};
-  };
-  std::deque<Errand> errands;
   std::function<void()> at_stop;
-  std::exception_ptr thrown_on_standby;
-  bool is_marked = false;  // the loop's own thread has the LoopThreadMark
-  std::optional<Deputy> deputy;
 };
 
 // ---- turns ----------------------------------------------------------------------------------
 
-void Runtime::State::StartDeputy() {
-  if (deputy) return;
-  const auto run_turn = [this] {
-    if (!stopped) RunOnStandby(&State::WaitAndRunTurn);
-    if (!stopped && !thrown_on_standby) return true;
-    RunOnStandby(&State::TellOfStop);
-    return false;
-  };
-  deputy.emplace(Deputy::Loop{run_turn, [this] { inbox->Post([] {}); }}, options.errand_patience);
-}
-
-void Runtime::State::RunOnStandby(void (State::*step)()) {
-  detail::LoopThreadMark() = is_marked;
-  try {
-    (this->*step)();
-  } catch (...) {
-    if (!thrown_on_standby) thrown_on_standby = std::current_exception();
-  }
-}
-
-void Runtime::State::RunErrands() {
-  while (!errands.empty() && !stopped) {
-    StartDeputy();
-    const Errand errand = std::move(errands.front());
-    errands.pop_front();
-    is_marked = detail::LoopThreadMark();
-    deputy->StandInDuring(errand.work);
-    const std::exception_ptr thrown = std::exchange(thrown_on_standby, {});
-    if (errand.then) {
-      is_turn_due = true;
-      errand.then();
-    }
-    if (thrown) std::rethrow_exception(thrown);
-  }
-}
-
 void Runtime::State::TellOfStop() {
   if (at_stop) std::exchange(at_stop, {})();
-}
-
-void Runtime::State::WaitAndRunTurn() {
-  if (io.stopped()) io.restart();  // only Stop ends the turns
-  if (PrepareToSleep()) io.run_one();
-  inbox->Awake();
-  RunTurn();
 }
 
 // Says whether there is nothing to do. Whoever posts or stops after GoToSleep wakes the loop.
@@ -234,11 +180,15 @@ void Runtime::State::RunTurn() {
   const Instant begin = TimeOf(clocks);
   watch.Begin(begin, was_due ? Instant::min() : wake_timer->when());
   TellOfSuspend(clocks);
-  ServeDescriptors();
-  RunDueTimers(begin);
-  const KernelClocks later = ReadKernelClocks();
-  watch.EndPart(TurnPart::kCallbacks, TimeOf(later));
-  TellOfSuspend(later);
+  // Most turns of a host's group have nothing for this part, and reading the clocks is not free.
+  if (reactor || descriptors.HasReady() ||
+      (!timers.empty() && timers.begin()->first.first <= begin)) {
+    ServeDescriptors();
+    RunDueTimers(begin);
+    const KernelClocks later = ReadKernelClocks();
+    watch.EndPart(TurnPart::kCallbacks, TimeOf(later));
+    TellOfSuspend(later);
+  }
   inbox->Run(options.turn_events_max);
   EndTurn();
 }
@@ -251,9 +201,9 @@ void Runtime::State::ServeDescriptors() {
   Slices is_over;
   do {
     descriptors.CallNext();
-    has_more = (own_io && io.poll_one() > 0) || descriptors.HasReady();
+    has_more = (reactor && io.poll_one() > 0) || descriptors.HasReady();
   } while (++served < options.turn_events_max && has_more && !is_over(Instant{}));
-  if (has_more || (!own_io && served >= kHostedCrowd)) descriptors.CallPreferred();
+  if (has_more || (!reactor && served >= kHostedCrowd)) descriptors.CallPreferred();
 }
 
 void Runtime::State::EndTurn() {
@@ -263,10 +213,13 @@ void Runtime::State::EndTurn() {
   TellOfSuspend(clocks);
   Instant wakeup = kNever;
   for (TurnHandler* handler : handlers) wakeup = std::min(wakeup, handler->OnTurn(now));
-  watch.EndPart(TurnPart::kHandlers, Now());
-  FlushAll();
-  const Instant end = Now();
-  watch.EndPart(TurnPart::kFlushing, end);
+  Instant end = Now();
+  watch.EndPart(TurnPart::kHandlers, end);
+  if (!to_flush.empty()) {
+    FlushAll();
+    end = Now();
+    watch.EndPart(TurnPart::kFlushing, end);
+  }
   TellIfSlow();
   if (!timers.empty()) wakeup = std::min(wakeup, timers.begin()->first.first);
   is_turn_due = wakeup <= end;
@@ -292,7 +245,7 @@ void Runtime::State::FlushAll() {
   to_flush.clear();
 }
 
-// ---- on the program's io_context ------------------------------------------------------------
+// ---- hosted ---------------------------------------------------------------------------------
 
 void Runtime::State::RunHostedTurn() {
   if (!stopped) RunTurn();
@@ -318,8 +271,11 @@ void Runtime::Hosting::Start(State& state, const boost::asio::any_io_executor& e
 }
 
 void Runtime::Hosting::PostTurn() {
-  boost::asio::post(executor_, [self = shared_from_this()] { self->Run(&State::RunHostedTurn); });
+  if (shared_ != nullptr) return shared_->AddTurn(shared_from_this());
+  boost::asio::post(executor_, [self = shared_from_this()] { self->RunTurn(); });
 }
+
+void Runtime::Hosting::RunTurn() { Run(&State::RunHostedTurn); }
 
 void Runtime::Hosting::Finish() { shared_from_this()->Run(&State::RunLastTurn); }
 
@@ -337,7 +293,8 @@ void Runtime::Hosting::Run(void (State::*turn)()) {
   PAXOS_CHECK("RUNTIME", is_ended_from_outside_its_callbacks);
   is_in_turn_ = true;
   // Two threads' readings of the clock may differ a little, and the loop's time must not fall.
-  while (Now() < turn_ended_at_) std::this_thread::yield();
+  if (std::exchange(last_thread_, std::this_thread::get_id()) != std::this_thread::get_id())
+    while (Now() < turn_ended_at_) std::this_thread::yield();
   std::exception_ptr thrown;
   try {
     (state_->*turn)();
@@ -404,10 +361,7 @@ void Runtime::RunThen(std::function<void()> at_stop) {
   PAXOS_CHECK("RUNTIME", state_->hosting == nullptr);
   state_->at_stop = std::move(at_stop);
   state_->EndTurn();
-  while (!state_->stopped) {
-    state_->RunErrands();
-    if (!state_->stopped) state_->WaitAndRunTurn();
-  }
+  while (!state_->stopped) state_->reactor->Step();
   state_->TellOfStop();
   state_->stopped = false;
 }
@@ -420,10 +374,7 @@ bool Runtime::RunUntil(const std::function<bool()>& done, Duration at_most) {
   state_->EndTurn();
   bool is_done = done();
   while (!is_done && !is_late && !state_->stopped) {
-    if (state_->errands.empty())
-      state_->WaitAndRunTurn();
-    else
-      state_->RunErrands();
+    state_->reactor->Step();
     is_done = done();
   }
   state_->stopped = false;
@@ -453,13 +404,18 @@ void Runtime::Post(std::function<void()> function) { state_->inbox->Post(std::mo
 void Runtime::RunErrand(std::function<void()> errand) { RunErrandThen(std::move(errand), {}); }
 
 void Runtime::RunErrandThen(std::function<void()> errand, std::function<void()> then) {
-  PAXOS_CHECK("RUNTIME", state_->hosting == nullptr);
-  state_->errands.push_back({std::move(errand), std::move(then)});
+  if (state_->reactor) return state_->reactor->AddErrand(std::move(errand), std::move(then));
+  PAXOS_CHECK("RUNTIME", tenant() != nullptr);
+  state_->hosting->shared()->AddErrand(
+      state_->hosting, [inbox = state_->inbox, errand = std::move(errand), then = std::move(then)] {
+        errand();
+        if (then) inbox->Post(then);
+      });
 }
 
 void Runtime::PrepareForErrands(const std::vector<int>& signals) {
   PAXOS_CHECK("RUNTIME", state_->hosting == nullptr);
-  state_->StartDeputy();
+  state_->reactor->StartStandby();
   sigset_t blocked;
   ::sigemptyset(&blocked);
   for (const int signal : signals) ::sigaddset(&blocked, signal);
@@ -496,6 +452,11 @@ Duration Runtime::time_in_suspend() const { return state_->in_suspend; }
 boost::asio::io_context& Runtime::io() { return state_->io; }
 
 detail::Descriptors& Runtime::descriptors() { return state_->descriptors; }
+
+detail::Tenant* Runtime::tenant() {
+  const std::shared_ptr<Hosting>& hosting = state_->hosting;
+  return hosting != nullptr && hosting->shared() != nullptr ? hosting.get() : nullptr;
+}
 
 const RuntimeOptions& Runtime::options() const { return state_->options; }
 

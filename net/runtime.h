@@ -10,8 +10,8 @@
 // Everything happens on the thread that runs the loop (but see RunErrand), and nothing here may be
 // called from another one, but Post and Stop. Callbacks must not run the loop themselves.
 //
-// A runtime has an io_context of its own, and a thread calls Run. Or it is *hosted* on the
-// program's io_context, where each turn is one handler:
+// A runtime has a reactor and an io_context of its own (reactor.h), and a thread calls Run. Or it
+// is *hosted* on the program's io_context, where each turn is one handler:
 //
 //   Runtime runtime(io);   ...build on it...   runtime.Start();   io.run();
 #pragma once
@@ -37,7 +37,8 @@ namespace paxos::net {
 class Poller;
 namespace detail {
 class Descriptors;
-}
+class Tenant;
+}  // namespace detail
 
 // 64 bits of chance from the system: the one place where a process gets any.
 std::uint64_t DrawFromSystem();
@@ -164,6 +165,8 @@ class Runtime {
 
   // For net/.
   detail::Descriptors& descriptors();
+  // Null unless it is hosted by a SharedReactor, where it may have errands too.
+  detail::Tenant* tenant();
   void FlushAtTurnEnd(std::shared_ptr<Flushable> flushable);
   // Scratch for one read: what it holds is dead once the callback that filled it returns.
   std::span<char> read_buffer();

@@ -44,10 +44,10 @@ const layering::Files& SimulatedFiles() {
   static const layering::Files files =
       layering::PureLockService()
           .And({"paxos/.*", "sim/.*"})
-          .Except({"paxos/large_string\\.cc", "paxos/threads\\.h", "paxos/typed/call_archive\\..*",
-                   "paxos/typed/state_archive\\..*", "paxos/typed/standard_types\\.h",
-                   "paxos/typed/state/.*", "paxos/stack\\..*", "sim/paxsim/.*", "sim/real/.*",
-                   "sim/tools/.*", "sim/machine/folders\\..*"});
+          .Except({"paxos/large_string\\.cc", "paxos/(threads|wakeups)\\.h",
+                   "paxos/typed/call_archive\\..*", "paxos/typed/state_archive\\..*",
+                   "paxos/typed/standard_types\\.h", "paxos/typed/state/.*", "paxos/stack\\..*",
+                   "sim/paxsim/.*", "sim/real/.*", "sim/tools/.*", "sim/machine/folders\\..*"});
   return files;
 }
 

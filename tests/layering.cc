@@ -27,7 +27,8 @@ const std::vector<Part>& Parts() {
   static const std::vector<Part> parts = {
       {"paxos/codec/format", Files({"paxos/codec/format\\..*"}),
        std::regex("\"paxos/.*|<fmt/.*|" + kStd)},
-      {"paxos/threads", Files({"paxos/threads\\.h"}), std::regex(kPosix + "|" + kStd)},
+      {"paxos/threads", Files({"paxos/(threads|wakeups)\\.h"}),
+       std::regex("\"paxos/threads\\.h\"|" + kPosix + "|" + kStd)},
       {"paxos/large_string", Files({"paxos/large_string\\.cc"}),
        std::regex("\"paxos/.*|<sys/mman\\.h>|" + kStd)},
       {"paxos/stack", Files({"paxos/stack\\.cc"}), std::regex("\"paxos/.*|<pthread\\.h>|" + kStd)},
@@ -90,7 +91,7 @@ const std::vector<Part>& Parts() {
 // Headers of the standard library that bring threads or I/O into the core.
 const std::regex kImpureHeader(
     "<(thread|mutex|shared_mutex|condition_variable|future|semaphore|latch|barrier|stop_token|"
-    "iostream|fstream|filesystem)>|\"paxos/threads\\.h\"");
+    "iostream|fstream|filesystem)>|\"paxos/(threads|wakeups)\\.h\"");
 
 // They pull in half of Boost; the specific headers do not.
 const std::regex kUmbrellaHeader("<boost/(asio|beast)\\.hpp>");
@@ -108,7 +109,7 @@ struct Ban {
 const std::vector<Ban>& Bans() {
   static const std::vector<Ban> bans = {
       {Files({"paxos/.*", "sim/.*"})
-           .Except({"paxos/threads\\.h", "paxos/typed/standard_types\\.h",
+           .Except({"paxos/(threads|wakeups)\\.h", "paxos/typed/standard_types\\.h",
                     "paxos/typed/state/containers\\.h", "sim/locks/.*", "sim/paxsim/.*",
                     "sim/real/.*"}),
        {"system_clock", "rand(", "srand(", "random_device", "sleep_for", "sleep_until",
@@ -191,7 +192,8 @@ void CheckIncludes(std::string_view path, const Strings& includes, Strings& out)
     if (part != Parts().end() && !Matches(name, part->includes)) {
       out.push_back(part->name + " may not include " + name);
     }
-    if (path.starts_with("paxos/") && path != "paxos/threads.h" && Matches(name, kImpureHeader)) {
+    if (path.starts_with("paxos/") && path != "paxos/threads.h" && path != "paxos/wakeups.h" &&
+        Matches(name, kImpureHeader)) {
       out.push_back("the core is pure and may not include " + name);
     }
     if (name.find("/compat/") != std::string::npos && !MayIncludeCompat(path)) {

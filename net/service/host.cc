@@ -35,7 +35,7 @@ Status CheckHostOptions(const HostOptions& options) {
     return {ErrorCode::kInvalidArgument, "HostOptions::options_of needs make_machine"};
   const auto [fewest, most] = std::minmax({options.loop_threads, options.machine_threads,
                                            options.disk_threads, options.background_threads});
-  if (fewest == 0 || most > 1024)
+  if (fewest == 0 || std::max(most, options.reactors) > 1024)
     return {ErrorCode::kInvalidArgument, "a host needs 1 to 1,024 threads of each kind"};
   if (options.groups_max == 0 || std::max(options.groups_max, options.clients_max) > 1'000'000) {
     return {ErrorCode::kInvalidArgument,
@@ -62,7 +62,7 @@ class Host::Running {
         self_(std::move(self)),
         directory_(options.directory),
         threads_(std::make_shared<detail::HostThreads>(options)),
-        loop_(&threads_->loops.io()) {}
+        loop_(&threads_->reactors.first().io()) {}
   ~Running() {
     groups_->Stop();
     if (supervisor_) supervisor_->Close();

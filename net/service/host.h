@@ -70,9 +70,11 @@ struct HostOptions {
   // `write_buffers_bytes` or more.
   std::uint64_t free_bytes_min = std::uint64_t{256} << 20;
 
-  // A group uses one thread of a kind at a time, or two loop threads. So it takes several groups
-  // that hang to hold up the others. But one thread writes all of LevelDB's tables, and one all
-  // small files. While slow state machines occupy their pool, it gets further threads.
+  // Groups run on the host's `reactors`. The first two pools take over from a reactor what is slow,
+  // and everything while that reactor is held up. A group uses one thread of a pool at a time, or
+  // two loop threads. So it takes several groups that hang to hold up the others. But one thread
+  // writes all of LevelDB's tables, and one all small files. While slow state machines occupy their
+  // pool, it gets further threads.
   std::size_t loop_threads = 3;        // the protocol, and callbacks
   std::size_t machine_threads = 3;     // state machines
   std::size_t disk_threads = 4;        // writes and syncs of logs
@@ -114,6 +116,11 @@ struct HostOptions {
   // As in ServiceOptions. /metrics sums up all groups, and /readyz fails unless all can serve here.
   // Both take `?group=NAME`, or a pattern such as `shard-*`, and /metrics then shows each group.
   std::string http{};
+
+  // The threads that step the groups, which are spread evenly over them. Each runs the protocol,
+  // the callbacks and the state machines of its groups, for as long as these are quick. 0: one for
+  // each core that the process may use, and at most 16 or `groups_max`. Set it under a CPU quota.
+  std::size_t reactors = 0;
 };
 
 // The most file descriptors that a group needs. On trunks, 16 are enough.

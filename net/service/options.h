@@ -108,7 +108,7 @@ struct ServiceOptions {
   // While the state machine is busy for more than about 10 ms, a standby thread keeps the server
   // voting and leading. The machine, `on_lead` and `on_members` stay on one thread. If this is
   // false, and with `io`, the other servers take this one for dead during a long call. On a
-  // Host, it makes the machine run on the threads for machines.
+  // Host, it lets a slow machine move to the threads for machines.
   bool has_standby_thread = true;
 
   // Internal: set by a Host.

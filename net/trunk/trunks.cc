@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "net/shared_port.h"
+#include "net/shared_reactor.h"
 #include "net/tls/tls.h"
 
 namespace paxos::net::detail {
@@ -44,8 +45,8 @@ Result<std::shared_ptr<Trunks>> Trunks::Start(boost::asio::io_context& io, const
 Trunks::Trunks(boost::asio::io_context& io, const Options& options)
     : options_(options),
       tls_(options.tls != nullptr ? options.tls->ForGroup(std::nullopt, kTrunkCluster) : nullptr),
-
       loop_(&io) {
+  if (Tenant* tenant = loop_.runtime().tenant()) tenant->Prefer();
   loop_.runtime().AddTurnHandler(*this);
 }
 

@@ -114,7 +114,8 @@ class Hosts final : public MachineDeployment {
         .has_journal = switches_journal_ ? random.Chance(1, 2) : has_journal_,
         .make_machine =
             [this](const std::string& group) { return MakeMachine(std::stoul(group.substr(1))); },
-        .options_of = [this](const std::string& /*group*/) { return DrawServiceOptions(); }};
+        .options_of = [this](const std::string& /*group*/) { return DrawServiceOptions(); },
+        .reactors = random.Between(1, 3)};
   }
 
   [[nodiscard]] Command Changing(std::string text, AdminWork work) const {

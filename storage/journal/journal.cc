@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "paxos/wakeups.h"
+
 namespace paxos::storage::detail {
 
+using paxos::detail::GatheredWakeups;
 using paxos::detail::MutexLock;
 
 Result<std::unique_ptr<Journal>> Journal::Open(JournalOptions options, JournalContent content,
@@ -27,7 +30,7 @@ Journal::Journal(JournalOptions options, JournalContent content, FileSystem& fil
 
 // If this fails, the next start finds shares that no directory names.
 Journal::~Journal() {
-  worker_.Join();
+  worker_->Join();
   if (!failure_.ok()) return;
   static_cast<void>(writer_.shares().empty() ? folder_.Remove()
                                              : Write(JournalWriter::Scope::kAll));
@@ -77,7 +80,7 @@ void Journal::Change(const std::function<void(JournalWriter&)>& change) {
   change(writer_);
   if (std::exchange(is_woken_, true)) return;
   lock.unlock();
-  worker_.Do([this] { Work(); });
+  GatheredWakeups::Wake([this, worker = worker_] { worker->Do([this] { Work(); }); });
 }
 
 JournalShares Journal::SharesOf(ClusterId cluster) const {
@@ -115,7 +118,7 @@ void Journal::Work() {
   if (status.ok() && checks_space) status = CheckSpace();
   if (!status.ok()) return Fail(status);
   if (now >= next_idle_) TellIdleGroups(now);
-  worker_.DoAt(std::min({next_anchor_, next_generation_, next_idle_}), [this] { Work(); });
+  worker_->DoAt(std::min({next_anchor_, next_generation_, next_idle_}), [this] { Work(); });
 }
 
 Status Journal::Write(JournalWriter::Scope scope) {
@@ -160,6 +163,7 @@ Status Journal::CheckSpace() {
 // The groups are warned in turn, over the generation's last eighth.
 void Journal::Announce(const JournalRecord& record, Duration sync_time) {
   const Clock::time_point idle_at = Clock::now() + options_.idle_time;
+  const GatheredWakeups once_for_each_reactor;
   const MutexLock lock(groups_mutex_);
   for (const auto& [id, share] : record.shares) {
     const auto group = share.batches.empty() ? groups_.end() : groups_.find(id);

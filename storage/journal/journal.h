@@ -108,7 +108,8 @@ class Journal {
   bool has_new_batches_ = false;        // since then
   ShareId last_warned_{};               // of this generation's end
   std::uint64_t warned_ = 0;
-  Worker worker_{nullptr, "q-journal"};
+  // A wake-up that was put off may come after the journal's end.
+  const std::shared_ptr<Worker> worker_ = std::make_shared<Worker>(nullptr, "q-journal");
 };
 
 }  // namespace paxos::storage::detail

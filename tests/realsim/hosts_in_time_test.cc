@@ -61,7 +61,8 @@ class Fleet {
           .groups_max = 8,
           .write_buffers_bytes = 1,
           .spreads_leaders = false,
-          .has_journal = true};
+          .has_journal = true,
+          .reactors = 1 + host};
       options.make_machine = [this, host](const std::string& group) {
         return std::make_unique<Counter>(replicas[host][std::stoul(group)]);
       };
@@ -407,6 +408,24 @@ TEST(HostsInTimeTest, BulkAndAHungMachineHoldUpNoOtherGroup) {
     for (int round = 0; round < 10; ++round, Pass(4 * kBeat)) fleet.CommitInAll(2 * kTransit, 1);
     PAXOS_CHECK("FLEET", fleet.leads == 0 && fleet.answered[0] > 20, fleet.leads,
                 fleet.answered[0]);
+  });
+}
+
+// The second time, the two groups are known to be slow.
+TEST(HostsInTimeTest, TwoLongCallsDeposeNobodyAndHardlyDelayAnotherGroup) {
+  ForSomeSeeds([](Fleet& fleet) {
+    const auto let_them_hang = [&fleet](bool hangs) {
+      for (auto& of_host : fleet.replicas)
+        for (std::size_t group = 1; group < 3; ++group) of_host[group].hangs = hangs;
+    };
+    for (int round = 0; round < 2; ++round) {
+      let_them_hang(true);
+      for (std::size_t group = 1; group < 3; ++group) ++fleet.wanted[group];
+      for (const Time end = TrueNow() + 3s; TrueNow() < end;) fleet.CommitInAll(100ms, 3);
+      let_them_hang(false);
+      fleet.CommitInAll(kBeat + 2 * 100ms);
+    }
+    PAXOS_CHECK("FLEET", fleet.leads == 0, fleet.leads);
   });
 }
 

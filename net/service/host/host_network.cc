@@ -55,7 +55,10 @@ Status HostNetwork::Open() {
     status =
         clients_.emplace(runtime_, PortAt(options_.client_listen, options_.clients_max)).Open();
   if (!status.ok() || (!options_.tls.empty() && tls_ == nullptr)) return status;
-  const auto warn = std::bind_front(log_, Severity::kWarning);
+  // The program's log may block, which the turns of trunks must not.
+  const auto warn = [&runtime = runtime_, log = log_](const std::string& line) {
+    runtime.Post([log, line] { log(Severity::kWarning, line); });
+  };
   const auto of_peers = Trunks::Start(runtime_.io(), {Trunks::Use::kPeers, tls_, &*peers_, warn});
   if (!of_peers) return of_peers.error();
   trunks_ = *of_peers;

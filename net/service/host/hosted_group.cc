@@ -1,10 +1,8 @@
 #include "net/service/host/hosted_group.h"
 
-#include <system_error>
 #include <utility>
 
 #include "net/service/server/running_server.h"
-#include "paxos/threads.h"
 
 namespace paxos::service::detail {
 
@@ -32,20 +30,6 @@ void HostedGroup::OnStarted(RunningServer& server) {
   const std::lock_guard lock(mutex_);
   server_ = &server;
   if (must_stop_) server_->Stop();
-}
-
-void HostedGroup::RunEnd(std::function<void()> end) {
-  const auto run = [end = std::move(end)] {
-    const LoopThread mark;
-    end();
-  };
-  machine_.Do([this, run] {
-    try {
-      closer_ = paxos::detail::StartThread("q-closer", run);
-    } catch (const std::system_error&) {
-      run();
-    }
-  });
 }
 
 void HostedGroup::OnGone() {

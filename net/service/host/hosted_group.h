@@ -6,7 +6,6 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <thread>
 
 #include "net/service/host/threads.h"
 #include "net/service/shell.h"
@@ -35,15 +34,14 @@ class HostedGroup {
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] bool is_on_trunks() const { return ports_.trunks != nullptr; }
   [[nodiscard]] const Ports& ports() const { return ports_; }
-  [[nodiscard]] storage::Worker& machine_worker() { return machine_; }
+  // That of its reactor.
+  [[nodiscard]] boost::asio::io_context& io() { return place_->io(); }
+  [[nodiscard]] storage::detail::ThreadPool& machine_pool() { return threads_->machines; }
   [[nodiscard]] storage::Worker& file_writer() { return file_writer_; }
   [[nodiscard]] HangWatcher& watchers() { return threads_->watchers; }
   void Equip(ShellOptions& shell);
   Status AttachToJournal(storage::LevelDbStorage& disk);
   void OnStarted(RunningServer& server);
-  // Runs `end` once the machine's last slice is over. It gets a thread for itself, since it waits
-  // for whatever of the group hangs, and must not wait behind other groups' snapshots.
-  void RunEnd(std::function<void()> end);
   // The server is being destroyed.
   void OnGone();
 
@@ -62,11 +60,10 @@ class HostedGroup {
  private:
   const std::string name_;
   const std::shared_ptr<HostThreads> threads_;
+  const Reactors::Place place_ = threads_->reactors.TakePlace();
   const Ports ports_;
   storage::detail::Journal* const journal_;
   storage::Worker file_writer_{&threads_->small_files};
-  std::jthread closer_;
-  storage::Worker machine_{&threads_->machines};
   mutable std::mutex mutex_;  // for all below
   RunningServer* server_ = nullptr;
   std::optional<ServerMetrics> past_metrics_;

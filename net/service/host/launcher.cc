@@ -52,6 +52,7 @@ Result<ServiceOptions> Launcher::Take(const std::string& group, const ServiceOpt
       check_room);
   if (!hosted) return hosted.error().WithoutEffect();
   options.hosted = *std::move(hosted);
+  options.io = &options.hosted->io();
   if (use == Use::kFiles) return options;
   if (Status replayed = host_.journal.Replay(group); !replayed.ok())
     return replayed.WithoutEffect();
@@ -67,7 +68,6 @@ ServiceOptions Launcher::OptionsOf(const std::string& group, ServiceOptions opti
   options.trusts_network = host_.options.trusts_network;
   options.peer_listen = host_.options.peer_listen;
   options.client_listen = host_.options.client_listen;
-  options.io = &host_.threads->loops.io();
   options.log = [log = host_.options.log, group](Severity severity, const std::string& line) {
     log(severity, group + ": " + line);
   };

@@ -11,11 +11,6 @@ namespace {
 
 constexpr Duration kBetweenStatuses = std::chrono::milliseconds{100};
 
-bool NeedsOwnThread(ServiceMachine& machine, const ServiceOptions& options) {
-  if (!options.hosted) return options.io == nullptr;
-  return machine.disk_state() != nullptr && !machine.disk_state()->MayChangeThreads();
-}
-
 }  // namespace
 
 using paxos::detail::MutexLock;
@@ -37,37 +32,20 @@ Callback RunningServer::Guarded(Callback callback) {
 
 RunningServer::RunningServer(ServiceMachine& machine, const ServiceOptions& options)
     : hosted_(options.hosted),
-      own_thread_(NeedsOwnThread(machine, options)
-                      ? std::make_unique<storage::Worker>(nullptr, "q-server")
-                      : nullptr),
-      loop_(own_thread_ ? nullptr : options.io),
+      threads_(machine, options, [this] { OnStopped(); }),
       log_(Guarded(options.log)),
-      history_(options.directory, log_, hosted_ ? &hosted_->file_writer() : nullptr) {
-  const auto at_stop = [this] { OnStopped(); };
-  if (own_thread_)
-    loop_.RunThrough(std::bind_front(&storage::Worker::Do, own_thread_.get()), at_stop);
-  else if (hosted_)
-    loop_.RunThrough(std::bind_front(&HostedGroup::RunEnd, hosted_.get()), at_stop);
-}
+      history_(options.directory, log_, hosted_ ? &hosted_->file_writer() : nullptr) {}
 
 RunningServer::~RunningServer() {
   Stop();
   loop_.Join();
   monitor_.reset();
   if (hosted_) hosted_->OnGone();
-  RunOnOwnThread([this, may_wait = !IsLoopThread()] {
+  threads_.RunAtMachine([this, may_wait = !IsLoopThread()] {
     if (may_wait) net::detail::LoopThreadMark() = false;  // for the machine's destructor
     server_.reset();                                      // if the loop has never run
     machine_.reset();
   });
-}
-
-void RunningServer::RunOnOwnThread(const std::function<void()>& work) {
-  if (!own_thread_) return work();
-  const auto task = std::make_shared<std::packaged_task<void()>>(work);
-  std::future<void> done = task->get_future();
-  own_thread_->Do([task] { (*task)(); });
-  done.get();
 }
 
 Status RunningServer::Open(std::unique_ptr<ServiceMachine> machine, ServiceOptions options,
@@ -76,7 +54,7 @@ Status RunningServer::Open(std::unique_ptr<ServiceMachine> machine, ServiceOptio
   options.on_lead = Guarded(options.on_lead);
   options.on_lead_lost = Guarded(options.on_lead_lost);
   Status opened;
-  RunOnOwnThread([&] {
+  threads_.RunAtMachine([&] {
     const LoopThread mark;  // for the replay
     try {
       machine_.emplace(std::move(machine), log_, hosted_ ? &hosted_->watchers() : nullptr);
@@ -101,7 +79,10 @@ Status RunningServer::OpenHere(const ServiceOptions& options, const Setup& setup
   history_.EndReplay();
   server_->Keep(history_);
   server_->WatchMachineBy([this] { return machine_->Complaint(); });
-  ChooseExecutor(options);
+  if (threads_.PrepareForSlices()) {
+    machine_->OnStandbyThread();
+    server_->UseStandbyThread();
+  }
   machine_->OnStarted();
   server_->shell().LogSlowTurns();
   if (options.stops_at_signals)
@@ -124,14 +105,6 @@ Status RunningServer::OpenMonitor(const std::string& address) {
   if (!port) return port.error();
   monitor_ = *std::move(port);
   return Status::Ok();
-}
-
-void RunningServer::ChooseExecutor(const ServiceOptions& options) {
-  if (!options.has_standby_thread || (!own_thread_ && !hosted_)) return;
-  machine_->OnStandbyThread();
-  if (!own_thread_) return server_->UseWorker(hosted_->machine_worker());
-  loop_.runtime().PrepareForErrands({});
-  server_->UseStandbyThread();
 }
 
 void RunningServer::Start(const Server::OnEnd& on_end) {

@@ -1,15 +1,14 @@
-// A Server, its state machine and the loop that it runs on, as other threads see them. It chooses
-// the machine's thread and executor (docs/internals/architecture.md#threads), and turns whatever
-// the machine or a callback throws into the server's end.
+// A Server, its state machine and the loop that it runs on, as other threads see them. It turns
+// whatever the machine or a callback throws into the server's end.
 #pragma once
 
 #include <condition_variable>
 #include <memory>
 #include <optional>
 
-#include "net/loop.h"
 #include "net/service/admin/monitor_port.h"
 #include "net/service/server/server.h"
+#include "net/service/server/server_threads.h"
 #include "net/service/server/watched_machine.h"
 #include "paxos/threads.h"
 
@@ -42,14 +41,11 @@ class RunningServer final : private net::TurnHandler {
   [[nodiscard]] std::optional<MembersStatus> MembersIfLed() const;
 
  private:
-  // Waits for it. Without a thread of its own, the caller runs it.
-  void RunOnOwnThread(const std::function<void()>& work);
   // For a callback that other threads or destructors call, which could not pass an exception on.
   template <class Callback>
   Callback Guarded(Callback callback);
   Status OpenHere(const ServiceOptions& options, const Setup& setup);
   Status OpenMonitor(const std::string& address);
-  void ChooseExecutor(const ServiceOptions& options);
   void OnStopped();
   void TearDown(const std::exception_ptr& thrown);
   void Conclude(const Server::OnEnd& on_end);
@@ -66,9 +62,8 @@ class RunningServer final : private net::TurnHandler {
   std::optional<Status> outcome_ PAXOS_GUARDED_BY(mutex_);
 
   const std::shared_ptr<HostedGroup> hosted_;  // may be null
-  // Opens the machine, runs the loop, and destroys the machine. Null: the loop is on an io_context.
-  const std::unique_ptr<storage::Worker> own_thread_;
-  net::detail::Loop loop_;
+  ServerThreads threads_;
+  net::detail::Loop& loop_ = threads_.loop();
   const Log log_;
 
   // ---- the loop's. Other threads only ask the machine for its complaint.

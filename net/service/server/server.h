@@ -64,7 +64,8 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
     history_ = &history;
     history.WriteThrough(disk_->journaled_files());
   }
-  // The state machine works in errands of the runtime, which must not be hosted.
+  // The state machine works in errands of the runtime, which must not be on the program's
+  // io_context.
   void UseStandbyThread();
   // The state machine works there. The server must not be destroyed while it does.
   void UseWorker(storage::Worker& worker);

@@ -1,6 +1,7 @@
 #include "net/service/host.h"
 
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <filesystem>
@@ -9,6 +10,8 @@
 
 #include "net/service/admin.h"
 #include "net/service/certificates.h"
+#include "net/service/groups_client.h"
+#include "net/service/names.h"
 #include "tests/net/service/hosts.h"
 
 namespace paxos::service::host_test {
@@ -122,10 +125,38 @@ TEST_F(HostTest, MoreGroupsTakeNoMoreThreads) {
   EXPECT_LE(Threads(), before + 1) << "LevelDB starts one when it first needs it";
 }
 
+// On a busy test machine, a slice or a callback may seem slow, and go to a pool for a while.
+TEST_F(HostTest, GroupsSpreadEvenlyOverTheReactorsAndHaveTheirClientsThere) {
+  const auto reactor_or_none = [] {
+    std::string name;
+    std::ifstream("/proc/thread-self/comm") >> name;
+    return name == "q-reactor" ? std::to_string(::gettid()) : "";
+  };
+  other_ = [=](std::string_view /*call*/) { return reactor_or_none(); };
+  host_options_.reactors = 4;
+  std::map<std::string, int> groups_of_reactor;
+  for (int i = 0; i < 12; ++i) {
+    FoundGroup(std::to_string(i), "a");
+    std::pair<std::string, std::string> threads;
+    ASSERT_TRUE(Eventually([&] {
+      const auto told = std::make_shared<std::promise<decltype(threads)>>();
+      At('a', std::to_string(i)).Call("where", [=](const Result<std::string>& of_machine) {
+        told->set_value({of_machine.value_or(""), reactor_or_none()});
+      });
+      threads = told->get_future().get();
+      return !threads.first.empty() && !threads.second.empty();
+    }));
+    EXPECT_EQ(threads.first, threads.second);
+    ++groups_of_reactor[threads.first];
+  }
+  EXPECT_EQ(groups_of_reactor.size(), 4U);
+  for (const auto& [reactor, groups] : groups_of_reactor) EXPECT_EQ(groups, 3);
+}
+
 TEST_F(HostTest, AMachineThatHangsHoldsUpNoOtherGroup) {
   std::promise<void> release;
   other_ = [gate = release.get_future().share()](std::string_view) { return gate.wait(), "done"; };
-  host_options_.loop_threads = 1;
+  host_options_.loop_threads = host_options_.reactors = 1;
   FoundGroup("slow", "a");
   FoundGroup("quick", "a");
   const Future<std::string> held = At('a', "slow").Call("wait");
@@ -140,7 +171,7 @@ TEST_F(HostTest, AMachineThatHangsHoldsUpNoOtherGroup) {
 TEST_F(HostTest, MoreSlowMachinesThanThreadsHoldUpNoQuickGroup) {
   std::promise<void> release;
   other_ = [gate = release.get_future().share()](std::string_view) { return gate.wait(), "done"; };
-  host_options_.machine_threads = 1;
+  host_options_.machine_threads = host_options_.reactors = 1;
   for (const char* group : {"quick", "1", "2", "3", "4"}) FoundGroup(group, "a");
   const long threads = Threads();
   for (const std::string group : {"1", "2", "3", "4"}) {
@@ -153,6 +184,7 @@ TEST_F(HostTest, MoreSlowMachinesThanThreadsHoldUpNoQuickGroup) {
 }
 
 TEST_F(HostTest, ACallbackThatHangsHoldsUpNoOtherGroup) {
+  host_options_.reactors = 1;
   FoundGroup("slow", "a");
   FoundGroup("quick", "a");
   std::promise<void> release;
@@ -163,6 +195,23 @@ TEST_F(HostTest, ACallbackThatHangsHoldsUpNoOtherGroup) {
   });
   EXPECT_TRUE(Eventually([&] { return hangs.load(); }));
   EXPECT_EQ(*(*Client::Make(ClientFor("quick")))->Call("add").get(), "2");
+  release.set_value();
+}
+
+TEST_F(HostTest, ALogThatHangsAtARefusedTrunkHoldsUpNoGroup) {
+  std::promise<void> release;
+  const auto hangs = std::make_shared<std::atomic<bool>>(false);
+  host_log_ = [hangs, gate = release.get_future().share()](Severity, const std::string& line) {
+    if (line.starts_with("refused a trunk") && !hangs->exchange(true)) gate.wait();
+  };
+  has_tls_ = has_host_certificates_ = true;
+  host_options_.reactors = 1;
+  FoundGroup("one", "a");
+  const auto lost = *GroupsClient::Make({.servers = ParseServer(Server('a'))->peer_address,
+                                         .tls = CertifyFor({"*"}, Holder::kUser, "ann")});
+  (*lost->Of("one"))->Ask("sum", [](const auto& /*answer*/) {});
+  EXPECT_TRUE(Eventually([&] { return hangs->load(); }));
+  EXPECT_EQ(Add('a', "one"), "1");
   release.set_value();
 }
 

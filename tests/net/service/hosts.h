@@ -18,7 +18,7 @@ class HostTest : public ServiceCluster {
     options.directory = folder_ / (std::string("host-") + name);
     options.self = Server(name);
     options.tls = OptionsOf(name).tls;
-    options.log = lines_.log();
+    options.log = host_log_;
     if (has_host_certificates_) CertifyFor({"*"}, Holder::kHost, {name});
     return Host::Open(options);
   }
@@ -91,6 +91,7 @@ class HostTest : public ServiceCluster {
   }
 
   bool has_host_certificates_ = false;  // with `has_tls_`
+  Log host_log_ = lines_.log();
   HostOptions host_options_{.groups_max = 16, .clients_max = 64, .free_bytes_min = 0};
   std::map<char, std::unique_ptr<Host>> hosts_;
   std::map<std::pair<char, std::string>, std::unique_ptr<Service>> groups_;

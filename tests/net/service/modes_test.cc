@@ -240,8 +240,10 @@ TEST_P(ModeTest, ADatabaseKeepsOneThreadFromOpenThroughTheReplayToItsEnd) {
 
 TEST_P(ModeTest, TheMachinesThreadHasAName) {
   other_ = [](std::string_view /*call*/) { return NameOfThisThread(); };
-  const std::string ours = GetParam() == Mode::kHost ? "q-machine" : "q-server";
-  EXPECT_EQ(*Begin("a").Call("who").get(), GetParam() == Mode::kIo ? NameOfThisThread() : ours);
+  const std::string name = GetParam() == Mode::kIo ? NameOfThisThread() : "q-reactor";
+  Service& service = Begin("a");
+  // On a busy test machine, a host's slice may seem slow, and go to the pool for a while.
+  EXPECT_TRUE(Eventually([&] { return *service.Call("who").get() == name; }));
 }
 
 // The modes whose loop goes on during a slice.
