@@ -20,6 +20,7 @@ using paxos::service::Host;
 using paxos::service::Service;
 
 constexpr std::size_t kCommandBytes = 104;
+constexpr std::string_view kSlowCall = "slow";
 
 template <class T>
 T Must(paxos::Result<T> result) {
@@ -30,8 +31,8 @@ T Must(paxos::Result<T> result) {
 class Counter final : public paxos::ServiceMachine {
  public:
   [[nodiscard]] const std::atomic<std::uint64_t>& count() const { return count_; }
-  paxos::CallOutcome Apply(const paxos::CallContext& /*context*/,
-                           std::string_view /*call*/) override {
+  paxos::CallOutcome Apply(const paxos::CallContext& /*context*/, std::string_view call) override {
+    if (call == kSlowCall) std::this_thread::sleep_for(std::chrono::seconds{3});
     count_.store(count_.load() + 1, std::memory_order_relaxed);
     return {.reply = "ok"};
   }
@@ -62,8 +63,9 @@ struct Group {
   }
   [[nodiscard]] bool Leads() const { return service->status().role == paxos::NodeRole::kLeader; }
 
+  long number = 0;
   std::atomic<bool> is_loaded = false;
-  std::atomic<long> lanes = 0, answered = 0, errors = 0;
+  std::atomic<long> lanes = 0, answered = 0, errors = 0, elections = 0;
   std::atomic<double> slowest_s = 0;
   const std::atomic<std::uint64_t>* applied = nullptr;
   std::unique_ptr<Service> service;
@@ -75,13 +77,23 @@ double Obey(const std::string& order, long lanes, Group& group) {
   if (order == "slowest") return group.slowest_s.exchange(0);
   if (order == "applied") return std::stod(Must(group.service->Ask("").get()));
   if (order == "applied-here") return static_cast<double>(*group.applied);
+  if (order == "elections") return static_cast<double>(group.elections.exchange(0));
+  if (order == "call-slow") {
+    if (group.number >= lanes) return 0;
+    ++group.lanes;
+    group.service->Call(std::string(kSlowCall), [&group](const paxos::Result<std::string>& reply) {
+      ++(reply ? group.answered : group.errors);
+      --group.lanes;
+    });
+    return 1;
+  }
   if (order == "stop") {
     while (group.lanes > 0) std::this_thread::sleep_for(std::chrono::milliseconds{1});
     return static_cast<double>(group.errors);
   }
   if (order == "load-led" && !group.Leads()) return 0;
   group.is_loaded = order != "call-all";
-  group.lanes = lanes;
+  group.lanes += lanes;
   for (long i = 0; i < lanes; ++i) group.Call(paxos::net::Now(), static_cast<std::uint64_t>(i));
   return 1;
 }
@@ -133,7 +145,12 @@ void Serve(const std::vector<std::string>& words) {
       throw std::runtime_error(made.message());
     auto counter = std::make_unique<Counter>();
     groups[i].applied = &counter->count();
-    groups[i].service = Must(host->Start(name, std::move(counter), each));
+    groups[i].number = static_cast<long>(i);
+    paxos::service::ServiceOptions own = each;
+    own.on_lead = [&group = groups[i]](std::optional<std::uint64_t> fence) {
+      if (fence) ++group.elections;
+    };
+    groups[i].service = Must(host->Start(name, std::move(counter), own));
   });
   std::string order;
   for (long lanes = 0; std::cin >> order >> lanes;) {

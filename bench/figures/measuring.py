@@ -20,8 +20,9 @@ COMMANDS = {
              "--peers libraft dragonboat-sessions",
     "loads": "bench/libraries --loads read --c 1 256 --rounds 2 --only Service libraft dragonboat-sessions; "
              "bench/libraries --loads store-write store-read --c 256 --rounds 1",
-    "groups": "bench/groups --groups 1 10 100 --c 1000 --rounds 2 --secs 2",
-    "thousand": "bench/groups --groups 1000 --c 1000 --rounds 1 --secs 5 --recovery",
+    "groups": "bench/groups --groups 1 10 --c 1000 --rounds 3 --secs 2; "
+              "bench/groups --groups 100 --c 1000 --rounds 3 --secs 2 --trouble",
+    "thousand": "bench/groups --groups 1000 --c 1000 --rounds 1 --secs 5 --recovery --trouble",
     "failover": "lockbench --spawn 3 --nemesis kill-leader --strikes 20",
     "networks": "bench/networks --rows frozen black-holed --runs 4; "
                 "bench/networks --rows hidden one-way narrow restart far snapshot --runs 2",

@@ -10,6 +10,8 @@ from stored import ETCD, HOST, LIBRARIES, OTHER_LIBRARIES, ZOOKEEPER, Part, Part
 MAIN_LOADS = [("commit", 1), ("commit", 256)]
 # These parts compare Quorate with nothing, so each group of them may have a setting of its own.
 FAILOVER_PARTS, NETWORK_PARTS = ("failover", "members"), ("networks",)
+# These are compared only with the peers of their own runs.
+GROUPS_PARTS = ("groups", "thousand")
 # The labels of lockbench's changes of members.
 CHANGES = {"add": "add a server", "replace": "replace a running server",
            "remove-follower": "remove a follower", "remove-leader": "remove the leader",
@@ -54,7 +56,8 @@ def common_setting(parts: Parts) -> str:
 
 
 def main_setting(parts: Parts) -> str:
-    return common_setting({name: parts[name] for name in parts if name not in FAILOVER_PARTS + NETWORK_PARTS})
+    apart = FAILOVER_PARTS + NETWORK_PARTS + GROUPS_PARTS
+    return common_setting({name: parts[name] for name in parts if name not in apart})
 
 
 def setting(parts: Parts) -> str:
@@ -125,10 +128,22 @@ def groups_table(*parts: Part) -> str:
     rows = [[workload.removesuffix(" groups"), system,
              *(median(part.values(system, workload, calls, key))
                for key in ("threads", "memory_mib", "cpu_percent")),
-             *(tables.spread(part.values(system, workload, calls, key)) for key in ("per_s", "outage_s"))]
+             *(tables.spread(part.values(system, workload, calls, key)) for key in ("per_s", "outage_s")),
+             *(median(part.values(system, workload, calls, key)) for key in ("cpu_us", "switches"))]
             for part in parts for system, workload, calls in tables.measured(part.results)]
     return table(["groups", "system", "an idle host: threads", "MiB", "% of a core", "commits/s",
-                  "slowest call at the kill, s"], rows)
+                  "slowest call at the kill, s", "a commit: CPU us", "context switches"], rows)
+
+
+def trouble_table(*parts: Part) -> str:
+    keys = ("usual_s", "beside_slow_s", "slow_elections", "starved_s", "starved_elections")
+    rows = [[workload.removesuffix(" groups"),
+             *(tables.spread(part.values(system, workload, calls, key)) for key in keys)]
+            for part in parts for system, workload, calls in tables.measured(part.results)
+            if any(keys[0] in each for each in part.results
+                   if (each["system"], each["workload"]) == (system, workload))]
+    return table(["groups", "slowest call, s", "beside three calls of 3 s", "elections", "on one core",
+                  "elections"], rows)
 
 
 def recovery_table(part: Part) -> str:
@@ -230,7 +245,9 @@ def for_the_reference(parts: Parts) -> dict[str, str]:
                                 paragraph(largest_calls_text(sizes)), loads_table(sizes)]),
             "loads": loads_table(parts["loads"]),
             "groups": "\n".join(["![Commits a second by the number of groups](by-groups.svg)\n",
-                                 paragraph(groups_text(*groups)), groups_table(*groups)]),
+                                 paragraph(groups_text(*groups)), groups_table(*groups)])
+            + own_setting(parts, GROUPS_PARTS),
+            "trouble": trouble_table(*groups),
             "thousand": recovery_table(parts["thousand"]),
             "failover": failover_table(parts) + own_setting(parts, FAILOVER_PARTS),
             "networks": networks_tables(parts["networks"].results) + own_setting(parts, NETWORK_PARTS),
