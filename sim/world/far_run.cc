@@ -102,7 +102,7 @@ class FarRun final : private SmallWorld {
     distant.Start();
     AwaitLearning(distant, missed + random().Between(1, 30));
     Shape(distant, path);
-    Load(seconds{2} + (has_snapshots_ ? 60 : 40) * round_trip);
+    Load(seconds{2} + (has_snapshots_ ? 80 : 40) * round_trip);
     ExpectToLearn(distant, 2 * round_trip);
     for (std::size_t i = 1; i <= hosts().size() / 2; ++i) followers_[i]->Crash(Death::kSilent);
     const std::uint64_t chosen = Load(3 * round_trip);
@@ -228,7 +228,9 @@ class FarRun final : private SmallWorld {
   };
 
   const bool is_streams_;
-  const bool has_snapshots_;  // a lagging voter may then need two, one after the other
+  // A lagging voter may then need three. The ledger's state grows as fast as its log, so the leader
+  // soon ceases to keep the log for it (Compaction::Patience).
+  const bool has_snapshots_;
   Host* leader_ = nullptr;
   std::vector<Host*> followers_;
   Duration between_commands_{};
