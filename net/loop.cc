@@ -71,11 +71,13 @@ void Loop::Start(Runtime::AtStop tear_down, std::function<void()> when_gone) {
     gone->set_value();
   };
   if (elsewhere_ && io_ != nullptr) {
-    return ShareRuntime()->Start([this, end](const std::exception_ptr& thrown) {
+    return ShareRuntime()->Start([this, end](std::exception_ptr given) {
       at_stop_();
+      // Any of three threads may drop it last, and ThreadSanitizer cannot see its own count.
+      const auto thrown = std::make_shared<const std::exception_ptr>(std::move(given));
       // The end may destroy this loop before the call returns.
       const auto leave = [elsewhere = elsewhere_, end, thrown] {
-        elsewhere([end, thrown] { end(thrown); });
+        elsewhere([end, thrown] { end(*thrown); });
       };
       runtime_.tenant() != nullptr ? runtime_.tenant()->AfterErrands(leave) : leave();
     });

@@ -305,7 +305,7 @@ void Runtime::Hosting::Run(void (State::*turn)()) {
   is_in_turn_ = false;
   if (!thrown && !state_->stopped) return;
   state_ = nullptr;
-  if (at_stop_) return std::exchange(at_stop_, {})(thrown);
+  if (at_stop_) return std::exchange(at_stop_, {})(std::move(thrown));
   if (thrown) std::rethrow_exception(thrown);
 }
 
