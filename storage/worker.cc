@@ -66,6 +66,13 @@ void ThreadPool::AddThread() {
   threads_.splice(threads_.end(), added);
 }
 
+void ThreadPool::Do(std::function<void()> work) {
+  const MutexLock lock(mutex_);
+  loose_.push_back(std::move(work));
+  ready_.push_back(nullptr);
+  more_.notify_one();
+}
+
 // Each long piece brings two threads, so that a quick piece soon passes a whole round of long ones.
 void ThreadPool::MakeUpForLongWork() {
   constexpr std::chrono::milliseconds kLong{50};
@@ -80,6 +87,7 @@ void ThreadPool::MakeUpForLongWork() {
     if (each.busy_since <= long_ago) wanted_ += 2;
   }
   if (threads_.size() > wanted_) more_.notify_all();
+  if (std::exchange(has_done_loose_, false)) return;
   try {
     while (threads_.size() < std::min(wanted_, demand)) AddThread();
   } catch (const std::system_error&) {
@@ -127,22 +135,27 @@ void ThreadPool::QueueWhatIsDue() {
 }
 
 void ThreadPool::RunNext(std::unique_lock<std::mutex>& lock, Thread& self) {
-  Worker& worker = *ready_.front();
+  Worker* const worker = ready_.front();
   ready_.pop_front();
-  std::function<void()> work = std::move(worker.waiting_.front());
-  worker.waiting_.pop_front();
-  worker.is_working_ = true;
+  auto& waiting = worker != nullptr ? worker->waiting_ : loose_;
+  std::function<void()> work = std::move(waiting.front());
+  waiting.pop_front();
+  if (worker != nullptr) worker->is_working_ = true;
   self.busy_since = Clock::now();
   lock.unlock();
   work();
   work = nullptr;  // what it holds may take long to end, too
   lock.lock();
-  worker.is_working_ = false;
   self.busy_since = Clock::time_point::max();
-  if (worker.is_stopping_)
+  if (worker == nullptr) {
+    has_done_loose_ = true;
+    return;
+  }
+  worker->is_working_ = false;
+  if (worker->is_stopping_)
     done_.notify_all();
-  else if (!worker.waiting_.empty())
-    ready_.push_back(&worker);
+  else if (!waiting.empty())
+    ready_.push_back(worker);
 }
 
 }  // namespace detail

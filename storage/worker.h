@@ -36,9 +36,13 @@ class ThreadPool {
   ThreadPool(const ThreadPool&) = delete;
   ThreadPool& operator=(const ThreadPool&) = delete;
 
+  // From any thread: a piece that needs no order, and so no worker.
+  void Do(std::function<void()> work);
+
   // From any thread, now and then. Nobody knows beforehand which piece will be long. So if long
   // pieces have kept other work waiting, the pool gets more threads, until a later call finds them
-  // unneeded. It never starts more than one for each worker.
+  // unneeded. It never starts more than one for each worker or piece. While pieces without a worker
+  // get done, it starts none: those only look long on crowded cores, where threads would not help.
   void MakeUpForLongWork();
 
  private:
@@ -61,8 +65,10 @@ class ThreadPool {
   const char* const name_;
   paxos::detail::Mutex mutex_;  // also guards the queue and the flags of each worker
   std::condition_variable more_;
-  std::condition_variable done_;  // a stopped worker's last piece
-  std::deque<Worker*> ready_ PAXOS_GUARDED_BY(mutex_);
+  std::condition_variable done_;                        // a stopped worker's last piece
+  std::deque<Worker*> ready_ PAXOS_GUARDED_BY(mutex_);  // null stands for the first of `loose_`
+  std::deque<std::function<void()>> loose_ PAXOS_GUARDED_BY(mutex_);
+  bool has_done_loose_ PAXOS_GUARDED_BY(mutex_) = false;  // since MakeUpForLongWork
   std::set<std::pair<Clock::time_point, Worker*>> alarms_ PAXOS_GUARDED_BY(mutex_);
   bool is_ending_ PAXOS_GUARDED_BY(mutex_) = false;
   std::size_t wanted_ PAXOS_GUARDED_BY(mutex_) = size_;

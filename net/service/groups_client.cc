@@ -1,5 +1,7 @@
 #include "net/service/groups_client.h"
 
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
 #include <map>
 #include <optional>
 #include <system_error>
@@ -8,9 +10,9 @@
 #include "net/service/client/caller.h"
 #include "net/service/client/shared_connections.h"
 #include "net/service/host/directory.h"
-#include "net/service/host/threads.h"
 #include "net/service/names.h"
 #include "net/service/shortage.h"
+#include "paxos/threads.h"
 
 namespace paxos::service {
 namespace {
@@ -26,8 +28,24 @@ Result<std::shared_ptr<net::Tls>> LoadTlsForGroups(const std::string& folder) {
 
 }  // namespace
 
+namespace detail {
+
+// An io_context, and the thread that runs it.
+struct ClientsThread {
+  ~ClientsThread() { io.stop(); }
+
+  boost::asio::io_context io;
+  boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work{io.get_executor()};
+  std::jthread thread = paxos::detail::StartThread("q-loop", [this] {
+    const LoopThread mark;
+    io.run();
+  });
+};
+
+}  // namespace detail
+
 struct GroupsClient::State {
-  std::optional<detail::LoopThreads> thread;
+  std::optional<detail::ClientsThread> thread;
   ClientOptions options;
   paxos::detail::Mutex mutex;
   std::map<std::string, std::unique_ptr<Client>> clients PAXOS_GUARDED_BY(mutex);
@@ -45,7 +63,7 @@ Result<std::unique_ptr<GroupsClient>> GroupsClient::Make(const ClientOptions& op
   if (!tls) return tls.error();
   auto state = std::make_unique<State>();
   state->options = options;
-  if (options.io == nullptr) state->options.io = &state->thread.emplace(1).io();
+  if (options.io == nullptr) state->options.io = &state->thread.emplace().io;
   const auto trunks = net::detail::Trunks::Start(*state->options.io, {.tls = *tls});
   if (!trunks) return trunks.error();
   state->options.shared = std::make_shared<detail::SharedConnections>(*trunks, *tls);

@@ -36,7 +36,10 @@ Status CheckHostOptions(const HostOptions& options) {
   const auto [fewest, most] = std::minmax({options.loop_threads, options.machine_threads,
                                            options.disk_threads, options.background_threads});
   if (fewest == 0 || std::max(most, options.reactors) > 1024)
-    return {ErrorCode::kInvalidArgument, "a host needs 1 to 1,024 threads of each kind"};
+    return {ErrorCode::kInvalidArgument,
+            "a host needs 1 to 1,024 threads of each kind: check `reactors` and the options that "
+            "end in "
+            "`_threads`"};
   if (options.groups_max == 0 || std::max(options.groups_max, options.clients_max) > 1'000'000) {
     return {ErrorCode::kInvalidArgument,
             "groups_max must be above 0, and like clients_max at most a million"};

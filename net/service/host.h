@@ -72,9 +72,9 @@ struct HostOptions {
 
   // Groups run on the host's `reactors`. The first two pools take over from a reactor what is slow,
   // and everything while that reactor is held up. A group uses one thread of a pool at a time, or
-  // two loop threads. So it takes several groups that hang to hold up the others. But one thread
-  // writes all of LevelDB's tables, and one all small files. While slow state machines occupy their
-  // pool, it gets further threads.
+  // two loop threads. While slow callbacks or state machines occupy their pool, it gets further
+  // threads. The other two do not grow, and one thread writes all of LevelDB's tables, and one all
+  // small files.
   std::size_t loop_threads = 3;        // the protocol, and callbacks
   std::size_t machine_threads = 3;     // state machines
   std::size_t disk_threads = 4;        // writes and syncs of logs
@@ -195,7 +195,7 @@ class Host {
   void Stop();
   // Waits for Stop or a signal, and then until all groups have ended. If the journal fails, the
   // host stops by itself, and this says why. It also fails if a group's directory still needs the
-  // journal.
+  // journal. The callback of a call may still run, until that group's Service is destroyed.
   Status Wait();
 
  private:

@@ -3,10 +3,7 @@
 #include <sched.h>
 
 #include <algorithm>
-#include <boost/asio/executor_work_guard.hpp>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
-#include <thread>
+#include <functional>
 #include <vector>
 
 namespace paxos::service::detail {
@@ -21,32 +18,7 @@ std::size_t UsableCores() {
 
 }  // namespace
 
-// Asio's hint for one thread would save wake-ups. But with it, what a handler posts waits until
-// that handler returns, so a slow callback would stop each loop that it has woken.
-struct LoopThreads::State {
-  ~State() { io.stop(); }
-
-  void Run() {
-    const LoopThread mark;
-    io.run();
-  }
-
-  boost::asio::io_context io;
-  boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work{io.get_executor()};
-  std::vector<std::jthread> threads;
-};
-
-LoopThreads::LoopThreads(std::size_t count) : state_(std::make_unique<State>()) {
-  while (state_->threads.size() < count)
-    state_->threads.push_back(
-        paxos::detail::StartThread("q-loop", std::bind_front(&State::Run, state_.get())));
-}
-
-LoopThreads::~LoopThreads() = default;
-
-boost::asio::io_context& LoopThreads::io() { return state_->io; }
-
-Reactors::Reactors(const HostOptions& options, LoopThreads& pool) {
+Reactors::Reactors(const HostOptions& options, storage::detail::ThreadPool& pool) {
   // On crowded cores, a thread often waits 10 ms for its turn, and a standby would not help then.
   constexpr Duration kPatience = std::chrono::milliseconds{25};
   // Each takes five of the descriptors that a host sets aside for itself.
@@ -54,9 +26,7 @@ Reactors::Reactors(const HostOptions& options, LoopThreads& pool) {
   const std::size_t count = options.reactors > 0
                                 ? options.reactors
                                 : std::min({UsableCores(), options.groups_max, kByDefaultMax});
-  const auto to_pool = [&io = pool.io()](std::function<void()> turn) {
-    boost::asio::post(io, std::move(turn));
-  };
+  const auto to_pool = std::bind_front(&storage::detail::ThreadPool::Do, &pool);
   while (all_.size() < count) {
     all_.push_back(std::make_shared<net::detail::SharedReactor>(to_pool, kPatience));
   }

@@ -12,21 +12,6 @@
 
 namespace paxos::service::detail {
 
-// Threads that run one io_context until they are destroyed.
-class LoopThreads {
- public:
-  explicit LoopThreads(std::size_t count);
-  ~LoopThreads();
-  LoopThreads(const LoopThreads&) = delete;
-  LoopThreads& operator=(const LoopThreads&) = delete;
-
-  [[nodiscard]] boost::asio::io_context& io();
-
- private:
-  struct State;
-  std::unique_ptr<State> state_;
-};
-
 // The reactors of a host, and how many groups each has.
 class Reactors {
  public:
@@ -34,7 +19,7 @@ class Reactors {
   using Place = std::shared_ptr<net::detail::SharedReactor>;
 
   // `pool` must outlive them.
-  Reactors(const HostOptions& options, LoopThreads& pool);
+  Reactors(const HostOptions& options, storage::detail::ThreadPool& pool);
 
   // For the host's own loops.
   [[nodiscard]] net::detail::SharedReactor& first() { return *all_.front(); }
@@ -49,21 +34,24 @@ class Reactors {
 struct HostThreads {
   // Throws std::system_error if the process cannot have them.
   explicit HostThreads(const HostOptions& options)
-      : loops(options.loop_threads),
+      : loops(options.loop_threads, "q-loop"),
         machines(options.machine_threads, "q-machine"),
         disks(options.disk_threads, "q-log"),
         background(options.background_threads, "q-background"),
         reactors(options, loops) {}
 
-  LoopThreads loops;
+  storage::detail::ThreadPool loops;
   storage::detail::ThreadPool machines;
   storage::detail::ThreadPool disks;
   storage::detail::ThreadPool background;
   Reactors reactors;
   // For `witnessed` and `history`. Among the logs, those of 100 busy groups would take most syncs.
   storage::detail::ThreadPool small_files{1, "q-files"};
-  // It also sees that groups with quick machines always find a thread.
-  HangWatcher watchers{[this] { machines.MakeUpForLongWork(); }};
+  // It also sees that groups with quick machines and callbacks always find a thread.
+  HangWatcher watchers{[this] {
+    loops.MakeUpForLongWork();
+    machines.MakeUpForLongWork();
+  }};
 };
 
 }  // namespace paxos::service::detail

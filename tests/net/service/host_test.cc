@@ -183,6 +183,25 @@ TEST_F(HostTest, MoreSlowMachinesThanThreadsHoldUpNoQuickGroup) {
   EXPECT_TRUE(Eventually([&] { return Threads() <= threads; }));
 }
 
+TEST_F(HostTest, MoreHungCallbacksThanThreadsHoldUpNoQuickGroup) {
+  host_options_.loop_threads = host_options_.reactors = 1;
+  for (const char* group : {"quick", "1", "2", "3", "4"}) FoundGroup(group, "a");
+  const long threads = Threads();
+  std::promise<void> release;
+  const std::shared_future<void> gate = release.get_future().share();
+  std::atomic<int> hung = 0;
+  for (const char* group : {"1", "2", "3", "4"}) {
+    At('a', group).Call("add", [&hung, gate](const Result<std::string>& /*reply*/) {
+      ++hung;
+      gate.wait();
+    });
+  }
+  EXPECT_TRUE(Eventually([&] { return hung == 4; }));
+  EXPECT_EQ(Add('a', "quick"), "1");
+  release.set_value();
+  EXPECT_TRUE(Eventually([&] { return Threads() <= threads; }));
+}
+
 TEST_F(HostTest, ACallbackThatHangsHoldsUpNoOtherGroup) {
   host_options_.reactors = 1;
   FoundGroup("slow", "a");
