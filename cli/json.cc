@@ -1,5 +1,6 @@
 #include "cli/json.h"
 
+#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <cstdio>
 
@@ -20,12 +21,16 @@ void AddId(json::object& object, const std::string& field, std::uint64_t id) {
   object[field + "_id"] = std::to_string(id);
 }
 
-void PrintJson(const json::value& value) { std::printf("%s\n", json::serialize(value).c_str()); }
+void PrintJson(const json::value& value) {
+  std::printf("%s\n", AsUtf8(json::serialize(value)).c_str());
+}
 
 boost::json::object ComparisonToJson(const StateComparison& comparison) {
   boost::json::array members;
   for (const ComparedMember& member : comparison.members) {
-    boost::json::object object = {{"name", member.name}, {"state", ShortText(member.likeness)}};
+    boost::json::object object;
+    AddText(object, "name", member.name);
+    object["state"] = ShortText(member.likeness);
     AddId(object, "node", member.node.value());
     if (member.bytes > 0) {
       object["bytes"] = member.bytes;
@@ -43,7 +48,10 @@ json::object VerdictToJson(const ServerVerdict& verdict) {
   json::object object = {{"state", ShortText(verdict.state)}, {"ready", verdict.is_ready}};
   AddText(object, "reason", verdict.reason);
   AddText(object, "next_step", verdict.next_step);
+  if (!verdict.causes.empty()) object["causes"] = json::parse(ToJson(verdict.causes));
   return object;
 }
+
+json::value FieldsToJson(const NodeStatus& status) { return json::parse(StatusToJson(status)); }
 
 }  // namespace paxos::cli

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "paxos/compare/comparison.h"
+#include "paxos/status_fields.h"
 #include "paxos/verdict.h"
 
 namespace paxos::cli {
@@ -19,6 +20,7 @@ void AddId(boost::json::object& object, const std::string& field, std::uint64_t 
 void PrintJson(const boost::json::value& value);
 
 boost::json::object VerdictToJson(const ServerVerdict& verdict);
+boost::json::value FieldsToJson(const NodeStatus& status);
 boost::json::object ComparisonToJson(const StateComparison& comparison);
 
 }  // namespace paxos::cli

@@ -10,39 +10,8 @@ namespace {
 
 using net::detail::Character;
 using net::detail::EncodeHex;
+using net::detail::EscapeControls;
 using net::detail::TakeCharacter;
-
-// It moves the cursor, turns the direction of writing, or cannot be seen. (Joiners can: they change
-// their neighbours, in Persian and in emoji.)
-bool IsControl(std::uint32_t point) {
-  const auto is_in = [point](std::uint32_t first, std::uint32_t last) {
-    return first <= point && point <= last;
-  };
-  return point < 0x20 || is_in(0x7f, 0x9f) || point == 0xad || point == 0x61c || point == 0x200b ||
-         is_in(0x200e, 0x200f) || is_in(0x2028, 0x202e) || is_in(0x2060, 0x206f) ||
-         point == 0xfeff || is_in(0xfff9, 0xfffb) || is_in(0xe0000, 0xe0fff);
-}
-
-std::string Escaped(std::string_view bytes, const char* format) {
-  std::string out;
-  for (char c : bytes) {
-    char escaped[8];
-    std::snprintf(escaped, sizeof escaped, format, static_cast<unsigned char>(c));
-    out += escaped;
-  }
-  return out;
-}
-
-// `text` with each control character, and each byte that is no character, in this form.
-std::string EscapeControls(std::string_view text, const char* format) {
-  std::string out;
-  while (!text.empty()) {
-    const Character next = TakeCharacter(text);
-    const bool is_shown = next.point && !IsControl(*next.point);
-    out += is_shown ? std::string(next.bytes) : Escaped(next.bytes, format);
-  }
-  return out;
-}
 
 std::string Replaced(std::string_view text, char wanted, std::string_view by) {
   std::string out;

@@ -32,6 +32,7 @@
 #include "paxos/codec/archive.h"
 #include "paxos/members/change.h"
 #include "paxos/session/protocol.h"
+#include "paxos/status_fields.h"
 #include "paxos/types.h"
 #include "paxos/verdict.h"
 
@@ -134,6 +135,7 @@ struct IntroduceRequest : StatusRequest {
 
 // The version in which a value is described to whoever understands `level`.
 constexpr unsigned VersionFor(std::uint32_t level) { return paxos::kFormatVersion + level; }
+static_assert(VersionFor(kReasonsClientLevel) == paxos::detail::kReasonsVersion);
 
 // The largest honest request: an acquire with the longest name and note, and room for the numbers,
 // those of a session's window of waiting calls among them.
@@ -150,6 +152,7 @@ struct Request {
   friend bool operator==(const Request&, const Request&) = default;
 };
 
+// The words of refusals, for people and for released clients. Programs ask paxos::ReasonOf.
 // How a refusal begins that an operator can end, by making room in the log.
 inline constexpr std::string_view kLogIsFull = "the log is full";
 // And one that ends when every server runs a version that knows the request [U1].
@@ -170,9 +173,26 @@ inline std::optional<paxos::SessionId> SessionUsedBy(const RequestBody& body) {
   return std::nullopt;
 }
 
+namespace detail {
+inline Refused NotUpgraded() {
+  return {std::string(kNotUpgraded), paxos::ErrorReason::kOldServers};
+}
+inline Refused ForbidCall(std::string_view why) {
+  return {std::string(kForbidden).append(why), paxos::ErrorReason::kForbidden};
+}
+inline Refused ForbidSession(std::string_view why,
+                             paxos::ErrorReason reason = paxos::ErrorReason::kSessionForbidden) {
+  return {std::string(kSessionForbidden).append(why), reason};
+}
+constexpr bool ForbidsSession(paxos::ErrorReason reason) {
+  return reason == paxos::ErrorReason::kSessionForbidden ||
+         reason == paxos::ErrorReason::kOfAnotherUser;
+}
+}  // namespace detail
+
 // For a client that may not ask this at all, such as one with a wrong token.
 inline Refused Forbid(const RequestBody& body, std::string_view why) {
-  return {std::string(SessionUsedBy(body) ? kSessionForbidden : kForbidden).append(why)};
+  return SessionUsedBy(body) ? detail::ForbidSession(why) : detail::ForbidCall(why);
 }
 
 struct ReadResult {
@@ -213,6 +233,8 @@ struct StatusResult {
   std::string redis_address{};  // "10.0.0.1:6379"; likewise
   // None from a server of release 0.4 or earlier. Its reason and next step are details.
   std::optional<paxos::ServerVerdict> verdict{};
+  // All that any server tells of itself. None without details, and from release 0.5 or earlier.
+  std::optional<paxos::NodeStatus> whole{};
   friend bool operator==(const StatusResult&, const StatusResult&) = default;
 };
 
@@ -277,6 +299,7 @@ void serialize(Archive& ar, StatusResult& r, unsigned version) {
   if (version >= VersionFor(kHoldersClientLevel))
     ar& paxos::Named("redis_address", r.redis_address);
   if (version >= VersionFor(kVerdictClientLevel)) ar& paxos::Named("verdict", r.verdict);
+  paxos::detail::SerializeFields(ar, r.whole, version);
 }
 PAXOS_SERIALIZE(MembersResult, cluster, members, has_details);
 PAXOS_SERIALIZE(ChangeResult, answer, members);

@@ -50,7 +50,7 @@ Status ClientListener::Client::OnBackup(std::string_view payload) {
   if (const Status may = MayBackUp(*request); may.ok()) {
     listener_->backups_->OnRequest(Now(), id_, *request);
   } else {
-    Send({.refusal = may.message()});
+    Forbid(may);
   }
   return Status::Ok();
 }
@@ -62,18 +62,22 @@ Status ClientListener::Client::OnComparison(std::string_view payload) {
   if (!request) return request.error().Annotate("comparison request");
   // A question that is asked again counts as a further part, and not as a further backup.
   const Status may = MayBackUp({.snapshot = {.mark = request->since}});
-  Send(may.ok() ? listener_->backups_->Answer(*request)
-                : paxos::detail::BackupPart{.refusal = may.message()});
+  may.ok() ? Send(listener_->backups_->Answer(*request)) : Forbid(may);
   return Status::Ok();
 }
 
-void ClientListener::Client::Send(const paxos::detail::BackupPart& part) {
+// The frame's group has the reason of a refusal. Released clients do not look at it.
+void ClientListener::Client::Send(const paxos::detail::BackupPart& part, ErrorReason reason) {
   makes_backup_ = true;
-  connection_->Send(FrameType::kBackupPart, 0, part);
+  connection_->Send(FrameType::kBackupPart, static_cast<std::uint32_t>(reason), part);
+}
+
+void ClientListener::Client::Forbid(const Status& why) {
+  Send({.refusal = why.message()}, why.reason());
 }
 
 void ClientListener::Client::OnClosed(Connection& connection, const Status& why) {
-  listener_->TellIfCutOff(connection.remote(), why);
+  listener_->TellIfCutOff(connection.remote(), why, " closed ");
   OnGone();
   listener_->clients_.erase(ConnectionId{id_});  // this object
 }
@@ -90,11 +94,17 @@ Status ClientListener::Open(Runtime& runtime, const ListenerOptions& options, Gr
     AllowPortFrames(greeting.limits);
   }
   limits_ = greeting.limits;
-  auto listener = Listener::Open(runtime, options, std::move(greeting), *this);
+  ListenerOptions for_clients = options;
+  for_clients.is_for_clients = true;
+  auto listener = Listener::Open(runtime, for_clients, std::move(greeting), *this);
   if (!listener) return listener.error();
   listener_ = *std::move(listener);
   if (server_ != nullptr) relays_.emplace(runtime, *server_, *listener_, options, ours);
   return Status::Ok();
+}
+
+Status ClientListener::CheckRoom() const {
+  return listener_ != nullptr ? listener_->CheckRoom() : Status::Ok();
 }
 
 void ClientListener::TellOfNewLeader() {
@@ -122,12 +132,12 @@ void ClientListener::OnConnection(std::unique_ptr<Connection> connection, const 
 }
 
 void ClientListener::OnGreetingFailed(const std::string& remote, const Status& why) {
-  TellIfCutOff(remote, why);
+  TellIfCutOff(remote, why, why.code() == ErrorCode::kOverloaded ? " refused " : " closed ");
 }
 
-void ClientListener::TellIfCutOff(const std::string& remote, const Status& why) {
+void ClientListener::TellIfCutOff(const std::string& remote, const Status& why, const char* when) {
   if (why.code() == ErrorCode::kUnavailable) return;  // it just went
-  if (cut_off_.Hear(Now(), HostOf(remote) + " " + Name(why.code()))) on_cut_off_(remote, why);
+  if (cut_off_.Hear(Now(), HostOf(remote) + when + Name(why.code()))) on_cut_off_(remote, why);
 }
 
 }  // namespace paxos::net::detail

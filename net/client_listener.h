@@ -35,7 +35,7 @@ class ClientListener final : private ListenerEvents {
     virtual void OnOpened() = 0;
     // An error closes the connection.
     virtual Status OnRequest(const Frame& frame) = 0;
-    // An error is the refusal, in the words that the client gets.
+    // An error is the refusal, with the words and the reason that the client gets.
     virtual Status MayBackUp(const paxos::detail::BackupRequest& request) = 0;
     // Whether it may hear who leads, which any request would tell it.
     virtual bool IsAdmitted() { return false; }
@@ -50,7 +50,8 @@ class ClientListener final : private ListenerEvents {
     void OnClosed(Connection& connection, const Status& why) final;
     Status OnBackup(std::string_view payload);
     Status OnComparison(std::string_view payload);
-    void Send(const paxos::detail::BackupPart& part);
+    void Send(const paxos::detail::BackupPart& part, ErrorReason reason = {});
+    void Forbid(const Status& why);
     Status OnLeaderAsked();
     Status OnRelay(std::string_view payload);
 
@@ -88,6 +89,8 @@ class ClientListener final : private ListenerEvents {
   }
   [[nodiscard]] std::size_t size() const { return clients_.size(); }
 
+  // As in Listener.
+  [[nodiscard]] Status CheckRoom() const;
   // Sends parts of backups, and news of the leader.
   void EndTurn(Instant now);
 
@@ -95,7 +98,7 @@ class ClientListener final : private ListenerEvents {
   void OnConnection(std::unique_ptr<Connection> connection, const Hello& theirs) override;
   void OnGreetingFailed(const std::string& remote, const Status& why) override;
   void TellOfNewLeader();
-  void TellIfCutOff(const std::string& remote, const Status& why);
+  void TellIfCutOff(const std::string& remote, const Status& why, const char* when);
 
   const MakeClient make_client_;
   const OnCutOff on_cut_off_;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "net/client_budget.h"
 #include "net/clock.h"
 #include "net/frame_input.h"
 #include "net/peers/hello.h"
@@ -46,6 +47,7 @@ StreamOptions StreamOptionsOf(const ConnectionOptions& options) {
 struct Connection::Frames final : StreamHandler,
                                   FrameSink,
                                   Flushable,
+                                  detail::ClientMemory::Owner,
                                   std::enable_shared_from_this<Frames> {
   Frames(Runtime& runtime, Connection& connection)
       : loop(runtime), owner(connection), greeting_end(runtime) {}
@@ -54,7 +56,7 @@ struct Connection::Frames final : StreamHandler,
     const auto self = shared_from_this();
     const bool is_first = std::exchange(received_bytes, received_bytes + bytes.size()) == 0;
     Status fed = input.Feed(bytes, *this);
-    if (fed.ok()) return;
+    if (fed.ok()) return NoteMemory();
     stream->Close(is_first && BeginsTls(bytes) ? UnexpectedTls() : std::move(fed));
   }
 
@@ -71,10 +73,35 @@ struct Connection::Frames final : StreamHandler,
 
   void Flush() override {
     if (items.empty()) return;
+    NoteMemory();
     if (std::string* queue = stream->BeginSend())
       detail::AppendBatchFrames(items_type, items_group, items, queue);
     items.clear();
     if (items.capacity() > 4 * std::size_t{paxos::detail::kBatchBytesMax}) items.shrink_to_fit();
+    NoteMemory();
+  }
+
+  void NoteMemory() {
+    if (!memory) return;
+    const std::size_t out = channel != nullptr ? channel->held_bytes() : socket->held_bytes();
+    memory->Note(out + items.capacity() + input.held_bytes(),
+                 stream->queued_bytes() + input.buffered_bytes());
+  }
+
+  void Shrink() override {
+    input.Shrink();
+    items.shrink_to_fit();
+    channel != nullptr ? channel->Shrink() : socket->Shrink();
+    NoteMemory();
+  }
+
+  // The handler may be reading a frame of the input, and a caller may be adding to the items.
+  bool Drop(const Status& why) override {
+    if (!stream->is_open()) return false;
+    stream->Close(why);
+    channel != nullptr ? channel->Shrink() : socket->Shrink();
+    NoteMemory();
+    return true;
   }
 
   Runtime& loop;
@@ -89,6 +116,7 @@ struct Connection::Frames final : StreamHandler,
   std::string items{};  // they follow all that the socket has queued
   FrameType items_type{};
   std::uint32_t items_group = 0;
+  std::optional<detail::ClientMemory> memory{};
 };
 
 Connection::Connection(Runtime& runtime, int fd, const ConnectionOptions& options)
@@ -129,6 +157,7 @@ void Connection::Admit(const FrameLimits& limits) {
 
 std::string* Connection::BeginSend() {
   frames_->Flush();
+  frames_->NoteMemory();
   const bool is_full = frames_->stream->queued_bytes() >= options_.write_bytes_max;
   if (is_full && options_.when_full == WhenFull::kDrop) return nullptr;
   return frames_->stream->BeginSend();
@@ -136,9 +165,10 @@ std::string* Connection::BeginSend() {
 
 // A receiver would close the connection over a frame beyond its cap.
 bool Connection::EndSend(std::string& queue, std::size_t begin) const {
-  if (queue.size() - begin <= kFrameHeaderBytes + options_.payload_bytes_max) return true;
-  queue.resize(begin);
-  return false;
+  const bool fits = queue.size() - begin <= kFrameHeaderBytes + options_.payload_bytes_max;
+  if (!fits) queue.resize(begin);
+  frames_->NoteMemory();
+  return fits;
 }
 
 std::string* Connection::BeginItem(FrameType type, std::uint32_t group) {
@@ -178,6 +208,8 @@ std::uint64_t Connection::received_bytes() const { return frames_->received_byte
 const std::string& Connection::remote() const { return frames_->stream->remote(); }
 bool Connection::is_encrypted() const { return frames_->stream->is_encrypted(); }
 std::optional<Certified> Connection::certified() const { return frames_->stream->certified(); }
+
+void Connection::CountAsClient() { frames_->memory.emplace(frames_->loop, *frames_); }
 
 void Connection::OnSocketClosed(std::function<void()> function) {
   socket().OnSocketClosed(std::move(function));

@@ -142,6 +142,9 @@ class Connection {
   [[nodiscard]] SocketStream& socket() const;
   [[nodiscard]] detail::Channel* channel() const;
 
+  // Internal. Its buffers count as a client's (net/client_budget.h).
+  void CountAsClient();
+
   // Runs when the socket is closed, which may be at once, or after this object is gone.
   void OnSocketClosed(std::function<void()> function);
 

@@ -17,6 +17,11 @@ struct Character {
 // what lies beyond U+10FFFF are no UTF-8.
 Character TakeCharacter(std::string_view& text);
 bool IsUtf8(std::string_view bytes);
+// `text` with each byte of a control character, and each that is no UTF-8, in this format of
+// printf.
+std::string EscapeControls(std::string_view text, const char* format = "\\x%02x");
+// `text` with each byte that is no UTF-8 as in "\xfc".
+std::string WithUtf8Only(std::string_view text);
 
 // In lower case.
 std::string EncodeHex(std::string_view bytes);

@@ -30,6 +30,9 @@ class FrameInput {
 
   [[nodiscard]] const FrameLimits& limits() const { return reader_.limits(); }
   [[nodiscard]] std::size_t buffered_bytes() const { return rest_.size(); }
+  [[nodiscard]] std::size_t held_bytes() const { return rest_.capacity(); }
+  // Not from TakeFrame.
+  void Shrink() { rest_.shrink_to_fit(); }
 
  private:
   // How many bytes were used up by frames.

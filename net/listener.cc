@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "net/client_budget.h"
 #include "net/peers/greeter.h"
 #include "net/shared_port.h"
 #include "net/streams/listening_socket.h"
@@ -13,10 +14,9 @@
 namespace paxos::net {
 namespace {
 
-std::string OverloadedFrame(const Hello& by) {
+std::string OverloadedFrame(const Hello& by, const std::string& why) {
   std::string bytes;
-  const HelloRefused refusal{
-      .code = ErrorCode::kOverloaded, .text = "too many connections", .by = by};
+  const HelloRefused refusal{.code = ErrorCode::kOverloaded, .text = why, .by = by};
   AppendFrame(FrameType::kHelloRefused, ToGroup(by.levels), refusal, &bytes);
   return bytes;
 }
@@ -37,8 +37,12 @@ class Listener::Port final : public GreeterEvents, public std::enable_shared_fro
   Status Open();
   ListeningSocket& socket() const { return *socket_; }
   std::shared_ptr<void> TakePlace() const {
-    return options_.shared_port != nullptr ? options_.shared_port->TakePlace()
-                                           : socket_->TakePlace();
+    if (options_.shared_port == nullptr) return socket_->TakePlace();
+    return socket_->CheckRoom().ok() ? options_.shared_port->TakePlace() : nullptr;
+  }
+  [[nodiscard]] Status CheckRoom() const {
+    const Status shared = routed_ ? options_.shared_port->CheckRoom(*routed_) : Status::Ok();
+    return shared.ok() ? socket_->CheckRoom() : shared;
   }
 
   void OnGreeted(Greeter& greeter, const Hello& theirs) override;
@@ -46,6 +50,7 @@ class Listener::Port final : public GreeterEvents, public std::enable_shared_fro
 
  private:
   void Greet(AcceptedSocket accepted);
+  void OnRefusal(const Address& remote, const Status& why);
   void RouteChannels(ClusterId cluster);
   void GreetChannel(std::shared_ptr<detail::ChannelHandle> channel);
   Greeter& BeginGreeting(std::unique_ptr<Connection> connection);
@@ -58,20 +63,25 @@ class Listener::Port final : public GreeterEvents, public std::enable_shared_fro
   std::shared_ptr<ListeningSocket> socket_;
   std::optional<ClusterId> routed_;  // by the shared port
   std::map<Greeter*, std::unique_ptr<Greeter>> greeters_;
+  std::string refusal_;  // the last
+  Instant next_sweep_{};
 };
 
 Status Listener::Port::Open() {
   if (Status usable = CheckCanListen(options_.tls.get()); !usable.ok()) return usable;
-  const ListeningOptions listening{
+  ListeningOptions listening{
       .address = options_.address,
       .connections_max = options_.connections_max,
       .connections_per_address_max = options_.connections_per_address_max,
       .accept_pause = options_.accept_pause,
-      .when_full = [this] { return OverloadedFrame(greeting_.ours()); },
-      .on_socket = [this](AcceptedSocket accepted) { Greet(std::move(accepted)); }};
+      .when_full = [this] { return OverloadedFrame(greeting_.ours(), refusal_); },
+      .on_socket = [this](AcceptedSocket accepted) { Greet(std::move(accepted)); },
+      .is_for_clients = options_.is_for_clients,
+      .on_refusal = std::bind_front(&Port::OnRefusal, this)};
   if (options_.shared_port != nullptr) {
-    socket_ = std::make_shared<ListeningSocket>(runtime_, listening);
     const ClusterId cluster = greeting_.ours().cluster;
+    if (cluster != detail::kTrunkCluster) listening.reserved = options_.shared_port->reserved();
+    socket_ = std::make_shared<ListeningSocket>(runtime_, listening);
     Status added = options_.shared_port->Add(cluster, runtime_, socket_);
     if (added.ok()) routed_ = cluster;
     if (added.ok() && cluster != detail::kTrunkCluster) RouteChannels(cluster);
@@ -94,6 +104,22 @@ void Listener::Port::Greet(AcceptedSocket accepted) {
   if (options_.tls != nullptr && !admits_plain) greeter.RequireTls();
 }
 
+// Those that have said nothing make way for the client's next try.
+void Listener::Port::OnRefusal(const Address& remote, const Status& why) {
+  refusal_ = why.message();
+  if (!options_.is_for_clients) return;
+  events_.OnGreetingFailed(ShortText(remote), why.Annotate("refused"));
+  const Instant now = Now();
+  if (now < next_sweep_ || socket_->CheckRoom().ok()) return;
+  next_sweep_ = now + detail::kSilenceAtAFullPort / 4;
+  for (const auto& [greeter, owned] : greeters_) {
+    const Connection& each = greeter->connection();
+    if (each.received_bytes() == 0 && !each.is_encrypted() &&
+        now - each.began() > detail::kSilenceAtAFullPort)
+      greeter->Close({ErrorCode::kOverloaded, "it has sent nothing, and the port is full"});
+  }
+}
+
 // A group with a certificate of its own may trust another authority than its host's trunks do.
 void Listener::Port::RouteChannels(ClusterId cluster) {
   detail::ChannelRoutes::OnChannel take;
@@ -112,6 +138,8 @@ void Listener::Port::GreetChannel(std::shared_ptr<detail::ChannelHandle> channel
 }
 
 Greeter& Listener::Port::BeginGreeting(std::unique_ptr<Connection> connection) {
+  // The queue of a trunk is short, and its channels are counted.
+  if (options_.is_for_clients && routed_ != detail::kTrunkCluster) connection->CountAsClient();
   auto greeter =
       std::make_unique<Greeter>(std::move(connection), Side::kListener, greeting_, *this);
   Greeter& begun = *greeter;
@@ -154,6 +182,7 @@ Listener::Listener(std::shared_ptr<Port> port) : port_(std::move(port)) {}
 Listener::~Listener() = default;
 const Address& Listener::address() const { return port_->socket().address(); }
 std::size_t Listener::connections() const { return port_->socket().connections(); }
+Status Listener::CheckRoom() const { return port_->CheckRoom(); }
 std::shared_ptr<void> Listener::TakePlace() { return port_->TakePlace(); }
 
 void Listener::GreetRelayed(AcceptedSocket socket, const Address& origin) {

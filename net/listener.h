@@ -57,6 +57,9 @@ struct ListenerOptions {
   // Internal. If set, it has bound `address`, passes on the connections for the cluster of our
   // hello, and must outlive the listener.
   detail::SharedPort* shared_port = nullptr;
+  // Internal. Its connections come out of the budget of the process (net/client_budget.h), and it
+  // tells OnGreetingFailed whom it turns away.
+  bool is_for_clients = false;
 };
 
 class Listener {
@@ -74,7 +77,9 @@ class Listener {
   // Open ones, handed over or greeting.
   [[nodiscard]] std::size_t connections() const;
 
-  // ---- internal, for relays
+  // ---- internal
+  // kOverloaded: it would turn the next connection away.
+  [[nodiscard]] Status CheckRoom() const;
   // Greets a socket of this port once more, for a client at `origin`.
   void GreetRelayed(AcceptedSocket socket, const Address& origin);
   // For a socket that the port opens itself: counts as a connection. Null: there is no room.

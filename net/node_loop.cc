@@ -4,6 +4,8 @@
 #include <cstdio>
 #include <utility>
 
+#include "net/encodings.h"
+
 namespace paxos::net {
 namespace {
 
@@ -42,7 +44,7 @@ std::string AdviceOnBeingCastOut(const Status& why) {
 std::string detail::WithoutControls(std::string line) {
   std::ranges::replace_if(
       line, [](unsigned char byte) { return byte < ' ' || byte == 0x7f; }, '?');
-  return line;
+  return EscapeControls(line);
 }
 
 NodeLoop::NodeLoop(Runtime& runtime, TcpTransport& transport, Node& node)

@@ -3,8 +3,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "net/client_budget.h"
 #include "net/socket.h"
 #include "net/tls/session.h"
 #include "net/tls/wanted_cluster.h"
@@ -72,6 +74,7 @@ struct SharedPort::Newcomer {
 
   std::shared_ptr<Socket> socket;
   std::function<void()> leave;
+  const Instant came = Now();
   Descriptor descriptor;
   Timer deadline;
   Timer next_look;
@@ -87,6 +90,9 @@ SharedPort::~SharedPort() {
 Status SharedPort::Open() {
   const auto when_full = [this] {
     Warn("too many others have connected and say nothing");
+    std::erase_if(newcomers_, [silent_since = Now() - kSilenceAtAFullPort](const auto& each) {
+      return each.second->came < silent_since;
+    });
     return std::string();
   };
   auto opened = ListeningSocket::Open(
@@ -155,7 +161,10 @@ void SharedPort::Look(int fd) {
   if (!hello) return Warn(RemoteOf(fd).host + " speaks another protocol");
   if (!*hello) return;  // it has only checked that the port is open
   const Status passed = Pass(socket, (*hello)->cluster);
-  if (passed.code() == ErrorCode::kOverloaded) Warn(passed.message());
+  if (passed.code() == ErrorCode::kOverloaded) {
+    CountTurnedAway();
+    Warn(passed.message());
+  }
   if (!passed.ok()) TurnAway(fd, **hello, passed);
 }
 
@@ -166,14 +175,7 @@ Status SharedPort::Pass(const std::shared_ptr<Socket>& socket, ClusterId cluster
   if (found == routes_.end() && starting_.Hold(cluster, socket)) return Status::Ok();
   if (found == routes_.end()) return {ErrorCode::kUnavailable, kNoSuchGroupWords};
   const Route& route = found->second;
-  if (*open_ >= options_.connections_max && *route.open >= options_.reserved) {
-    return {ErrorCode::kOverloaded, "this host has its " +
-                                        std::to_string(options_.connections_max) +
-                                        " connections, and takes no more"};
-  }
-  if (*open_ >= affordable_ && (cluster != kTrunkCluster || *route.open >= options_.reserved))
-    return {ErrorCode::kOverloaded,
-            "this host keeps its last file descriptors for its groups: raise ulimit -n"};
+  if (Status room = CheckRoomIn(route, cluster); !room.ok()) return room;
   if (*route.waiting >= kWaitingSocketsMax)
     return {ErrorCode::kOverloaded, "too many connections wait for cluster " + ShortText(cluster)};
   socket->counts = {open_, route.open};
@@ -182,6 +184,27 @@ Status SharedPort::Pass(const std::shared_ptr<Socket>& socket, ClusterId cluster
     --*route.waiting;
     if (const auto to = route.socket.lock()) to->HandOver(std::exchange(socket->fd, -1), socket);
   });
+  return Status::Ok();
+}
+
+Status SharedPort::CheckRoom(ClusterId cluster) {
+  if (channels_.IsFull(cluster))
+    return {ErrorCode::kOverloaded, "this host takes no more channels for the group"};
+  if (*open_ < std::min<std::size_t>(options_.connections_max, affordable_)) return Status::Ok();
+  const std::lock_guard lock(mutex_);
+  const auto found = routes_.find(cluster);
+  return found == routes_.end() ? Status::Ok() : CheckRoomIn(found->second, cluster);
+}
+
+Status SharedPort::CheckRoomIn(const Route& route, ClusterId cluster) const {
+  if (*open_ >= options_.connections_max && *route.open >= options_.reserved) {
+    return {ErrorCode::kOverloaded, "this host has its " +
+                                        std::to_string(options_.connections_max) +
+                                        " connections, and takes no more"};
+  }
+  if (*open_ >= affordable_ && (cluster != kTrunkCluster || *route.open >= options_.reserved))
+    return {ErrorCode::kOverloaded,
+            "this host keeps its last file descriptors for its groups: raise ulimit -n"};
   return Status::Ok();
 }
 

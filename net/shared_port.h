@@ -60,6 +60,9 @@ class SharedPort {
   void LimitTo(std::size_t connections) { affordable_ = connections; }
   // Counts as a connection while it lives. Null: there is no room.
   std::shared_ptr<void> TakePlace();
+  // kOverloaded: it would turn the next connection or channel for `cluster` away.
+  [[nodiscard]] Status CheckRoom(ClusterId cluster);
+  [[nodiscard]] std::size_t reserved() const { return options_.reserved; }
   // For the channels of the trunks that come to this port.
   [[nodiscard]] ChannelRoutes& channels() { return channels_; }
 
@@ -79,6 +82,7 @@ class SharedPort {
   void OnSocket(AcceptedSocket accepted);
   void Look(int fd);
   Status Pass(const std::shared_ptr<Socket>& socket, ClusterId cluster);
+  [[nodiscard]] Status CheckRoomIn(const Route& route, ClusterId cluster) const;
   void TurnAway(int fd, const Hello& theirs, const Status& why);
   void Warn(const std::string& line);
 

@@ -69,12 +69,19 @@ Result<std::unique_ptr<StreamPort>> StreamPort::Open(Runtime& runtime,
   listening.address = options.address;
   listening.connections_max = options.connections_max;
   listening.connections_per_address_max = options.connections_per_address_max;
+  listening.is_for_clients = options.on_open_for_clients != nullptr;
   listening.when_full = [bytes = options.when_full] { return bytes; };
   listening.on_socket = [&runtime, options, take = std::move(on_stream)](AcceptedSocket accepted) {
     take(MakeStream(runtime, options, std::move(accepted)));
   };
   auto socket = ListeningSocket::Open(runtime, std::move(listening));
   if (!socket.has_value()) return socket.error();
+  if (options.on_open_for_clients) {
+    options.on_open_for_clients([weak = std::weak_ptr(*socket)] {
+      const auto port = weak.lock();
+      return port ? port->CheckRoom().Annotate("at " + ShortText(port->address())) : Status::Ok();
+    });
+  }
   return std::make_unique<OpenStreamPort>(*std::move(socket));
 }
 

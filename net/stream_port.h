@@ -34,6 +34,10 @@ struct StreamPortOptions {
 
   // With `tls`: the same for loopback.
   bool admits_plain_from_loopback = true;
+
+  // Internal. If set, its sockets come out of the budget of the process (net/client_budget.h). It
+  // is given a function that says what the port would say to the next client.
+  std::function<void(std::function<Status()> check_room)> on_open_for_clients{};
 };
 
 class StreamPort {

@@ -7,6 +7,8 @@
 namespace paxos::detail {
 namespace {
 
+using Cause = VerdictCause;
+
 // The voters other than `self` of which `holds` is false, by name.
 template <class Predicate>
 std::string VotersFailing(const Configuration& members, NodeId self, const Predicate& holds) {
@@ -34,9 +36,17 @@ std::string TitlesOfNodes(const ReplicaView& view, const std::vector<NodeId>& no
 }
 
 // A second trouble leaves the state and the readiness as they are.
-void AddTrouble(ServerVerdict& verdict, const std::string& reason, const std::string& next_step) {
-  if (!reason.empty()) verdict.reason += (verdict.reason.empty() ? "" : ". Also, ") + reason;
-  if (!next_step.empty()) verdict.next_step += (verdict.next_step.empty() ? "" : ". ") + next_step;
+void AddTrouble(ServerVerdict& verdict, const ServerVerdict& more) {
+  if (!more.reason.empty())
+    verdict.reason += (verdict.reason.empty() ? "" : ". Also, ") + more.reason;
+  if (!more.next_step.empty())
+    verdict.next_step += (verdict.next_step.empty() ? "" : ". ") + more.next_step;
+  verdict.causes.insert(more.causes.begin(), more.causes.end());
+}
+
+void AddTrouble(ServerVerdict& verdict, Cause cause, const std::string& reason,
+                const std::string& next_step) {
+  AddTrouble(verdict, VerdictFor(verdict.state, cause, reason, next_step));
 }
 
 // ---- what a running server and a stopped one have in common
@@ -46,25 +56,27 @@ constexpr const char* kNotedFork =
 
 // `awaited` may be empty, if it is not known.
 ServerVerdict DoubtVerdict(const std::string& awaited) {
-  return {ServerState::kInDoubt,
-          "its log ended in a bad record, so it votes only once all other servers have answered it",
-          (awaited.empty() ? "Start all servers that are down, and give it a minute"
-                           : "Start or remove these: " + awaited) +
-              ". A server that runs cannot answer while its disk hangs or has lost a slot. If "
-              "nothing else can be done, stop this server, delete the file `doubt` in its "
-              "directory and start it, which may lose the last commands"};
+  return VerdictFor(
+      ServerState::kInDoubt, Cause::kDoubt,
+      "its log ended in a bad record, so it votes only once all other servers have answered it",
+      (awaited.empty() ? "Start all servers that are down, and give it a minute"
+                       : "Start or remove these: " + awaited) +
+          ". A server that runs cannot answer while its disk hangs or has lost a slot. If "
+          "nothing else can be done, stop this server, delete the file `doubt` in its "
+          "directory and start it, which may lose the last commands");
 }
 
 constexpr const char* kLiftingOfMark =
     "stop this server, delete the file `differs` in its directory and start it";
 
 ServerVerdict DifferenceVerdict() {
-  return {ServerState::kDiffering,
-          "its state differed from that of a majority in a comparison, so it gives no snapshot or "
-          "backup, and leads only if nobody else can",
-          std::string("Keep its directory, and replace this server. If you know that only the "
-                      "bytes of equal states differ, ") +
-              kLiftingOfMark};
+  return VerdictFor(
+      ServerState::kDiffering, Cause::kDifference,
+      "its state differed from that of a majority in a comparison, so it gives no snapshot or "
+      "backup, and leads only if nobody else can",
+      std::string("Keep its directory, and replace this server. If you know that only the "
+                  "bytes of equal states differ, ") +
+          kLiftingOfMark);
 }
 
 // ---- a running server
@@ -74,80 +86,96 @@ ServerVerdict LeaderVerdict(const ReplicaView& view, const Condition& condition)
     return node == view.self() || condition.followers->IsReady(view.now, node);
   };
   if (!view.voters().HasQuorum(is_ready)) {
-    return {ServerState::kWaiting, "it leads, but no majority keeps up. Silent or behind: " +
-                                       VotersFailing(view.KnownMembers(), view.self(), is_ready)};
+    return VerdictFor(ServerState::kWaiting, Cause::kNoMajority,
+                      "it leads, but no majority keeps up. Silent or behind: " +
+                          VotersFailing(view.KnownMembers(), view.self(), is_ready));
   }
-  if (condition.hands_over) return {ServerState::kWaiting, "it hands the lead over"};
+  if (condition.hands_over)
+    return VerdictFor(ServerState::kWaiting, Cause::kHandover, "it hands the lead over");
   if (view.learner.log_bytes() < view.options.log_bytes_max) return {ServerState::kServing};
-  return {ServerState::kOutOfSpace, "the log is full",
-          view.level() >= kSnapshotLevel
-              ? "See why no snapshot is saved, or raise log_bytes_max"
-              : "It is cut only once all nodes have run together with levels.core = kCoreLevel"};
+  return VerdictFor(
+      ServerState::kOutOfSpace, Cause::kLogFull, "the log is full",
+      view.level() >= kSnapshotLevel
+          ? "See why no snapshot is saved, or raise log_bytes_max"
+          : "It is cut only once all nodes have run together with levels.core = kCoreLevel");
 }
 
 ServerVerdict FollowerVerdict(const ReplicaView& view, const Condition& condition) {
   if (view.leader_hint()) return {ServerState::kServing};
   if (condition.follows_in_doubt) {
-    return {ServerState::kCatchingUp,
-            "it did not stop cleanly, so it catches up with the leader before it votes"};
+    return VerdictFor(ServerState::kCatchingUp, Cause::kBehind,
+                      "it did not stop cleanly, so it catches up with the leader before it votes");
   }
   if (condition.waits_for_read_lease)
-    return {ServerState::kWaiting, "there is no leader: an election waits for a read lease to end"};
+    return VerdictFor(ServerState::kWaiting, Cause::kNoLeader,
+                      "there is no leader: an election waits for a read lease to end");
   const auto is_linked = [&](NodeId node) {
     return node == view.self() || view.upgrade.ToldBy(node).has_value();
   };
   if (!view.voters().HasQuorum(is_linked)) {
-    return {ServerState::kWaiting, "there is no leader, and it reaches no majority",
-            "Start these, or check their addresses: " +
-                VotersFailing(view.KnownMembers(), view.self(), is_linked)};
+    return VerdictFor(ServerState::kWaiting, Cause::kNoMajority,
+                      "there is no leader, and it reaches no majority",
+                      "Start these, or check their addresses: " +
+                          VotersFailing(view.KnownMembers(), view.self(), is_linked));
   }
-  if (!condition.was_interrupted || condition.doubt_awaits.empty())
-    return {ServerState::kWaiting, "there is no leader: an election is under way"};
-  return {ServerState::kWaiting,
-          "there is no leader: it did not stop cleanly, so it waits some seconds for these "
-          "before it votes: " +
-              TitlesOfNodes(view, condition.doubt_awaits)};
+  if (!condition.was_interrupted || condition.doubt_awaits.empty()) {
+    const std::string unlinked = VotersFailing(view.KnownMembers(), view.self(), is_linked);
+    return VerdictFor(
+        ServerState::kWaiting, Cause::kNoLeader,
+        "there is no leader: an election is under way" +
+            (unlinked.empty()
+                 ? ""
+                 : ", or the leader is one that this server does not reach: " + unlinked));
+  }
+  return VerdictFor(
+      ServerState::kWaiting, Cause::kNoLeader,
+      "there is no leader: it did not stop cleanly, so it waits some seconds for these "
+      "before it votes: " +
+          TitlesOfNodes(view, condition.doubt_awaits));
 }
 
 // The troubles of this server alone, which its clients escape by going to another.
 std::optional<ServerVerdict> OwnTrouble(const ReplicaView& view, const Condition& condition) {
   using enum ServerState;
   if (condition.is_cut_off_by_fork) {
-    return ServerVerdict{
-        kForked, "the log has forked, and no majority with the log of this server has a leader",
-        kRepairOfFork};
+    return VerdictFor(
+        kForked, Cause::kFork,
+        "the log has forked, and no majority with the log of this server has a leader",
+        kRepairOfFork);
   }
   if (condition.disk.IsStuck(view.now)) {
-    return ServerVerdict{kWaiting, "its disk finishes no write",
-                         "Check the disk, or that the storage calls OnDurable"};
+    return VerdictFor(kWaiting, Cause::kSlowDisk, "its disk finishes no write",
+                      "Check the disk, or that the storage calls OnDurable");
   }
   if (view.learner.IsHealing()) {
     const std::string loss = "its disk has lost " + detail::WhatIsLost(view.learner);
     if (condition.fetches_snapshot)
-      return ServerVerdict{kHealing, loss + ", so it fetches a snapshot from a peer"};
-    return ServerVerdict{kHealing, loss + ", which no peer has sent yet",
-                         "Start the other servers, and see whether one of them waits for this "
-                         "one. If none has a copy, restore a backup"};
+      return VerdictFor(kHealing, Cause::kDamage, loss + ", so it fetches a snapshot from a peer");
+    return VerdictFor(kHealing, Cause::kDamage, loss + ", which no peer has sent yet",
+                      "Start the other servers, and see whether one of them waits for this "
+                      "one. If none has a copy, restore a backup");
   }
   if (condition.is_in_doubt && view.IsReadReplica()) {
-    return ServerVerdict{
-        kInDoubt,
-        "its log ended in a bad record, so it waits for a leader to confirm that it has no vote"};
+    return VerdictFor(
+        kInDoubt, Cause::kDoubt,
+        "its log ended in a bad record, so it waits for a leader to confirm that it has no vote");
   }
   if (condition.is_in_doubt) return DoubtVerdict(TitlesOfNodes(view, condition.doubt_awaits));
   const MemberInfo* self = view.configurations().newest().Find(view.self());
   const bool is_listed = view.everyone().Lists(view.self());
   if (self == nullptr && !is_listed && !view.leader_hint()) {
-    return ServerVerdict{kWaiting, "it is no member yet, or is still to hear so",
-                         "Ask the leader to add it"};
+    return VerdictFor(kWaiting, Cause::kJoining, "it is no member yet, or is still to hear so",
+                      "Ask the leader to add it");
   }
   if (condition.fetches_snapshot)
-    return ServerVerdict{kCatchingUp, "it is far behind, and fetches a snapshot from a peer"};
+    return VerdictFor(kCatchingUp, Cause::kBehind,
+                      "it is far behind, and fetches a snapshot from a peer");
   if (!view.IsLeading() && !view.leader_hint()) return std::nullopt;  // that matters more
   if (self == nullptr ? is_listed : self->role == MemberRole::kLeaving)
-    return ServerVerdict{kWaiting, "it is leaving the cluster"};
+    return VerdictFor(kWaiting, Cause::kLeaving, "it is leaving the cluster");
   if (self == nullptr || self->role == MemberRole::kLearner)
-    return ServerVerdict{kCatchingUp, "it is joining the cluster, and has not caught up yet"};
+    return VerdictFor(kCatchingUp, Cause::kJoining,
+                      "it is joining the cluster, and has not caught up yet");
   return std::nullopt;
 }
 
@@ -156,14 +184,17 @@ std::optional<ServerVerdict> OwnTrouble(const ReplicaView& view, const Condition
 ServerVerdict SharedTrouble(const ReplicaView& view, const Condition& condition) {
   using enum ServerState;
   if (condition.disk.IsFarBehind())
-    return {kCatchingUp, "its disk is too slow for the load, and has to catch up"};
+    return VerdictFor(kCatchingUp, Cause::kSlowDisk,
+                      "its disk is too slow for the load, and has to catch up");
   if (view.machine.IsHeldUp(view.options, view.now))
-    return {kCatchingUp, "its state machine is too slow for the load, and has a backlog to apply"};
+    return VerdictFor(kCatchingUp, Cause::kSlowMachine,
+                      "its state machine is too slow for the load, and has a backlog to apply");
   if (!condition.has_met_peers)
-    return {kWaiting, "it has just started, and waits to meet its peers"};
+    return VerdictFor(kWaiting, Cause::kStarting,
+                      "it has just started, and waits to meet its peers");
   // The age of its state ends readiness, if this lasts.
   if (!view.IsLeading() && condition.fetches_log)
-    return {kCatchingUp, "it is behind, and fetches the log from a peer"};
+    return VerdictFor(kCatchingUp, Cause::kBehind, "it is behind, and fetches the log from a peer");
   return view.IsLeading() ? LeaderVerdict(view, condition) : FollowerVerdict(view, condition);
 }
 
@@ -186,7 +217,7 @@ void AddDifference(ServerVerdict& verdict, const ReplicaView& view, const Condit
   // A leader that is held up keeps that state, since it matters more to its clients.
   if (is_ready ? verdict.state == ServerState::kServing : IsPassing(verdict.state))
     std::swap(verdict, other);
-  AddTrouble(verdict, other.reason, other.next_step);
+  AddTrouble(verdict, other);
   verdict.is_ready = is_ready;
 }
 
@@ -194,18 +225,20 @@ void AddDifference(ServerVerdict& verdict, const ReplicaView& view, const Condit
 void AddWarnings(ServerVerdict& verdict, const ReplicaView& view, const Condition& condition) {
   const StateComparison& comparison = condition.comparison;
   if (comparison.Has(Likeness::kForked) && !condition.is_cut_off_by_fork)
-    AddTrouble(verdict, WhoHasForked(comparison), kRepairOfFork);
+    AddTrouble(verdict, Cause::kFork, WhoHasForked(comparison), kRepairOfFork);
   const auto own = std::ranges::find(comparison.members, view.self(), &ComparedMember::node);
   if (own != comparison.members.end() && own->likeness == Likeness::kDiffers &&
       !condition.differs) {
-    AddTrouble(verdict, "its state differed in a comparison that no majority of all voters decided",
+    AddTrouble(verdict, Cause::kDifference,
+               "its state differed in a comparison that no majority of all voters decided",
                "Verify again with all servers up");
   }
   if (condition.replies_differ_at)
-    AddTrouble(verdict, ExplainDifferingReplies(*condition.replies_differ_at), "");
+    AddTrouble(verdict, Cause::kDifference, ExplainDifferingReplies(*condition.replies_differ_at),
+               "");
   if (condition.strangers.empty()) return;
   AddTrouble(
-      verdict,
+      verdict, Cause::kStrangers,
       "it ignores servers of another cluster of the same name, which speak as: " +
           TitlesOfNodes(view, condition.strangers),
       "Stop those servers, or correct the addresses that either cluster has for its members");
@@ -219,7 +252,7 @@ ServerVerdict VerdictOfReplica(const ReplicaView& view, const Condition& conditi
   if (condition.differs) AddDifference(verdict, view, condition);
   if (condition.damage.is_open && !view.learner.IsHealing()) {
     if (verdict.state == ServerState::kServing) verdict.state = ServerState::kHealing;
-    AddTrouble(verdict, "its disk is damaged, and is written anew from memory",
+    AddTrouble(verdict, Cause::kDamage, "its disk is damaged, and is written anew from memory",
                "Let it run until that is done, and then check the disk");
   }
   AddWarnings(verdict, view, condition);
@@ -288,63 +321,84 @@ void SetVerdict(NodeStatus& status, ServerVerdict verdict) {
 }
 
 ServerVerdict VerdictOfEnd(const Status& why) {
-  if (why.ok()) return {ServerState::kStopped, "it was stopped"};
+  if (why.ok()) return VerdictFor(ServerState::kStopped, Cause::kStopped, "it was stopped");
   if (why.reason() == ErrorReason::kDiskFull) {
-    return {ServerState::kOutOfSpace, why.message(),
-            "Make room on its disk, but delete nothing in its directory. Then start the server"};
+    return VerdictFor(
+        ServerState::kOutOfSpace, Cause::kDiskFull, why.message(),
+        "Make room on its disk, but delete nothing in its directory. Then start the server");
   }
-  return {ServerState::kFailed, why.message(),
-          why.code() == ErrorCode::kDamaged
-              ? "Replace this server, or restore a backup if no majority is well"
-              : "Remove the cause, and start the server"};
+  return VerdictFor(ServerState::kFailed, Cause::kFailure, why.message(),
+                    why.code() == ErrorCode::kDamaged
+                        ? "Replace this server, or restore a backup if no majority is well"
+                        : "Remove the cause, and start the server");
 }
 
 ServerVerdict VerdictOfRemoval() {
-  return {ServerState::kRemoved, "the cluster has removed this server",
-          "End it for good. Its machine can join again as a new member"};
+  return VerdictFor(ServerState::kRemoved, Cause::kRemoved, "the cluster has removed this server",
+                    "End it for good. Its machine can join again as a new member");
 }
 
 ServerVerdict VerdictOfReplay() {
-  return {ServerState::kCatchingUp, "it has not replayed its log yet"};
+  return VerdictFor(ServerState::kCatchingUp, Cause::kStarting, "it has not replayed its log yet");
 }
 
-void AddWait(NodeStatus& status, const std::string& reason) {
+void AddWait(NodeStatus& status, const std::string& reason, VerdictCause cause) {
   if (reason.empty()) return;
+  ServerVerdict first = status.verdict;
+  ServerVerdict second = VerdictFor(ServerState::kWaiting, cause, reason);
+  // The wait comes first, since it is the cause of the node's passing troubles.
+  if (IsPassing(first.state)) std::swap(first, second);
+  AddTrouble(first, second);
+  first.is_ready = false;
+  first.causes.erase(Cause::kOnlyBarred);
+  SetVerdict(status, std::move(first));
+}
+
+void AddBarrier(NodeStatus& status, VerdictCause cause, const std::string& reason,
+                const std::string& next_step) {
+  ServerVerdict& verdict = status.verdict;
+  if (verdict.state == ServerState::kServing) verdict.state = ServerState::kWaiting;
+  if (std::exchange(verdict.is_ready, false)) verdict.causes.insert(Cause::kOnlyBarred);
+  AddWarning(status, cause, reason, next_step);
+}
+
+void AddFullPort(NodeStatus& status, const Status& room) {
+  if (room.ok()) return;
+  AddBarrier(status, Cause::kNoRoom, "it refuses new clients: " + room.message(),
+             "Look for a client that leaks connections, or raise the limit");
+}
+
+void AddWarning(NodeStatus& status, VerdictCause cause, const std::string& reason,
+                const std::string& next_step) {
   ServerVerdict verdict = status.verdict;
-  if (IsPassing(verdict.state)) {
-    // The wait comes first, since it is the cause of the node's passing troubles.
-    verdict = {ServerState::kWaiting, reason};
-    AddTrouble(verdict, status.verdict.reason, status.verdict.next_step);
-  } else {
-    AddTrouble(verdict, reason, "");
-  }
-  verdict.is_ready = false;
+  AddTrouble(verdict, cause, reason, next_step);
   SetVerdict(status, std::move(verdict));
 }
 
 void AddAge(NodeStatus& status, std::optional<Duration> age,
             std::optional<Duration> check_interval) {
   constexpr int kChecksMissedMax = 3;
+  status.state_age = age;
   if (!check_interval || (age && *age / kChecksMissedMax <= *check_interval)) return;
   if (status.verdict.is_ready && status.health.no_progress.empty())
-    AddWait(status, "no quorum has confirmed its state lately");
+    AddWait(status, "no quorum has confirmed its state lately", Cause::kUnconfirmed);
   status.verdict.is_ready = false;
+  status.verdict.causes.erase(Cause::kOnlyBarred);
 }
 
 void AddNotedFork(NodeStatus& status) {
   if (status.comparison.Has(Likeness::kForked)) return;
   ServerVerdict verdict = status.verdict;
   if (IsPassing(verdict.state) && !status.leader) verdict = {ServerState::kForked};
-  AddTrouble(verdict, kNotedFork, kRepairOfFork);
+  AddTrouble(verdict, Cause::kFork, kNotedFork, kRepairOfFork);
   SetVerdict(status, std::move(verdict));
 }
 
 void AddRefusedSnapshot(NodeStatus& status, const Status& why) {
   if (why.ok() || why.reason() == ErrorReason::kNotComparable) return;
-  ServerVerdict verdict = status.verdict;
-  AddTrouble(verdict, "it cannot save its state, so its log is not cut: " + why.message(),
+  AddWarning(status, Cause::kNoSnapshot,
+             "it cannot save its state, so its log is not cut: " + why.message(),
              "Change the state or the program before the log is full");
-  SetVerdict(status, std::move(verdict));
 }
 
 ServerVerdict VerdictOfOlderServer(const NodeStatus& status) {
@@ -358,19 +412,20 @@ ServerVerdict VerdictOfDirectory(const DirectoryFacts& facts) {
   using enum ServerState;
   if (facts.is_removed) return VerdictOfRemoval();
   std::vector<ServerVerdict> troubles;
-  if (facts.has_forked) troubles.push_back({kForked, kNotedFork, kRepairOfFork});
+  if (facts.has_forked)
+    troubles.push_back(VerdictFor(kForked, Cause::kFork, kNotedFork, kRepairOfFork));
   if (!facts.failure.ok() && !facts.can_heal) troubles.push_back(VerdictOfEnd(facts.failure));
   if (!facts.room.ok()) troubles.push_back(VerdictOfEnd(facts.room));
   if (facts.differs) troubles.push_back(DifferenceVerdict());
   if (facts.can_heal) {
-    troubles.push_back(
-        {kHealing, facts.failure.message(),
-         "Start it: its votes are whole, so it heals by itself, from what the other servers send"});
+    troubles.push_back(VerdictFor(
+        kHealing, Cause::kDamage, facts.failure.message(),
+        "Start it: its votes are whole, so it heals by itself, from what the other servers send"));
   }
   if (facts.is_in_doubt) troubles.push_back(DoubtVerdict(""));
-  if (troubles.empty()) return {kStopped, "it does not run", "Start it"};
+  if (troubles.empty()) return VerdictFor(kStopped, Cause::kStopped, "it does not run", "Start it");
   ServerVerdict verdict{troubles.front().state};
-  for (const ServerVerdict& each : troubles) AddTrouble(verdict, each.reason, each.next_step);
+  for (const ServerVerdict& each : troubles) AddTrouble(verdict, each);
   return verdict;
 }
 

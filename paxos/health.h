@@ -52,8 +52,17 @@ ServerVerdict VerdictOfRemoval();
 ServerVerdict VerdictOfReplay();
 
 // The program around the node waits for something, and so is not ready. Empty: it does not wait.
-void AddWait(NodeStatus& status, const std::string& reason);
-// [R2] A server that misses three checks of its state's age in a row is not ready.
+void AddWait(NodeStatus& status, const std::string& reason,
+             VerdictCause cause = VerdictCause::kProgram);
+// Nobody new can get in, so the server is not ready. It goes on with its work.
+void AddBarrier(NodeStatus& status, VerdictCause cause, const std::string& reason,
+                const std::string& next_step);
+// `room` is what a port for clients would say to the next one.
+void AddFullPort(NodeStatus& status, const Status& room);
+// Something needs an operator, though the server's state and readiness stay as they are.
+void AddWarning(NodeStatus& status, VerdictCause cause, const std::string& reason,
+                const std::string& next_step);
+// [R2] Notes the age. A server that misses three checks of its state's age in a row is not ready.
 void AddAge(NodeStatus& status, std::optional<Duration> age,
             std::optional<Duration> check_interval);
 // [C3] An earlier process has met a fork, which the node forgets until it meets the other side.

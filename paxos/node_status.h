@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -81,7 +82,7 @@ struct BacklogStatus {
   friend bool operator==(const BacklogStatus&, const BacklogStatus&) = default;
 };
 
-// As of the last turn. ToText and ToJson write it (codec/text_writer.h, codec/archive.h).
+// As of the last turn. status_fields.h has all of it as JSON and as text.
 struct NodeStatus {
   static constexpr const char* kName = "Status";
   NodeId node{};
@@ -93,13 +94,22 @@ struct NodeStatus {
   PersistSeq durable{};            // the newest batch on its disk
   std::uint64_t log_bytes = 0;     // the chosen entries; ReplicaOptions::log_bytes_max bounds them
   std::string failure{};           // why, with kFailed
-  // It is written and encoded by itself, so that the rest keeps the form of earlier releases.
+  // ToText, ToJson and Encode end here, and keep the form of earlier releases.
   NodeHealth health{};
-  ReadLeaseStatus read_lease{};  // not encoded, for the same reason
-  DamageStatus damage{};         // nor these
+  ReadLeaseStatus read_lease{};
+  DamageStatus damage{};
   StateComparison comparison{};
   BacklogStatus backlog{};
   ServerVerdict verdict{};
+
+  // ---- A bare Node leaves these to the server around it.
+  CommandIndex applied_index{};                // the last command that was applied
+  std::optional<Duration> state_age{};         // since a quorum has confirmed its state [R2]
+  std::optional<Duration> certificate_left{};  // in whole seconds; none without TLS
+
+  // Of a status from another process: the fields that it has not sent, by their names in
+  // StatusToJson. They are 0 or empty here, whatever they are there.
+  std::set<std::string> unknown{};
 
   // How full the log is, in percent. At 100, commands are refused.
   [[nodiscard]] std::uint64_t log_percent() const;

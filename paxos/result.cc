@@ -5,6 +5,10 @@ namespace paxos {
 bool Status::RetryCanHelp() const {
   switch (reason_) {
     case ErrorReason::kUnspecified:
+    case ErrorReason::kNoSuchGroup:
+    case ErrorReason::kNoTls:
+    case ErrorReason::kNoTrunk:
+    case ErrorReason::kOutdatedTrunk:
       return code_ == ErrorCode::kUnavailable || code_ == ErrorCode::kOverloaded ||
              code_ == ErrorCode::kConflict || code_ == ErrorCode::kTimeout;
     case ErrorReason::kNoAnswer:

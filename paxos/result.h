@@ -63,8 +63,8 @@ constexpr const char* Name(ErrorCode code) {
 
 inline std::string ShortText(ErrorCode code) { return Name(code); }
 
-// Why a call failed, where its code does not tell. Reasons are never sent or stored, and later
-// releases may add more.
+// Why a call failed, where its code does not tell. Their numbers are sent and stored
+// (reasons.h), so new ones go at the end. A later release may send one that this list lacks.
 enum class ErrorReason : std::uint8_t {
   kUnspecified,
 
@@ -90,6 +90,16 @@ enum class ErrorReason : std::uint8_t {
   kExists,            // a directory that is to be made is there already, and not empty
   kFellBehind,        // the servers have forgotten events that a subscriber has not read
   kNotComparable,     // equal states of this state machine may have different snapshots
+  kForbidden,         // in a refusal, what kNotPermitted is in a Status
+  kOfAnotherUser,     // the session; to a client's user this is kSessionForbidden
+  kRejected,          // the other servers refuse this one
+  kEmptyDisk,         // they do so since its disk holds nothing, and was seen to hold something
+
+  // ---- Why a dial has failed. With these, the code says whether another one can help.
+  kNoSuchGroup,    // the host does not run it
+  kNoTls,          // the other side does not answer in TLS
+  kNoTrunk,        // the group is reached only directly
+  kOutdatedTrunk,  // certificates have changed since the trunk's handshake
 };
 
 class [[nodiscard]] Status {

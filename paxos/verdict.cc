@@ -1,6 +1,7 @@
 #include "paxos/verdict.h"
 
 #include <array>
+#include <utility>
 
 namespace paxos {
 
@@ -11,6 +12,31 @@ std::string ShortText(ServerState state) {
                               "healing", "forked",  "differing",   "out_of_space",
                               "removed", "failed",  "stopped"};
   return kWords.at(static_cast<std::size_t>(state));
+}
+
+std::string ShortText(VerdictCause cause) {
+  constexpr std::array kWords{
+      "program",           "starting",    "founding",       "upgrade",
+      "no_leader",         "no_majority", "unconfirmed",    "handover",
+      "joining",           "leaving",     "behind",         "slow_disk",
+      "slow_machine",      "doubt",       "damage",         "fork",
+      "difference",        "strangers",   "wrong_address",  "no_snapshot",
+      "log_full",          "disk_full",   "removed",        "failure",
+      "stopped",           "no_room",     "no_certificate", "certificate_expiry",
+      "certificate_files", "only_barred"};
+  static_assert(kWords.size() == static_cast<std::size_t>(VerdictCause::kOnlyBarred) + 1);
+  const auto number = static_cast<std::size_t>(cause);
+  return number < kWords.size() ? kWords.at(number) : std::to_string(number);
+}
+
+bool ServerVerdict::Has(VerdictCause cause) const {
+  if (!causes.empty()) return causes.contains(cause);
+  return cause == VerdictCause::kFork && detail::IsReleasedAdviceOnFork(next_step);
+}
+
+ServerVerdict detail::VerdictFor(ServerState state, VerdictCause cause, std::string reason,
+                                 std::string next_step) {
+  return {state, std::move(reason), std::move(next_step), false, {cause}};
 }
 
 std::string Describe(const ServerVerdict& verdict) {
@@ -34,8 +60,10 @@ ServerVerdict detail::WithoutDetails(const ServerVerdict& verdict) {
                                 "the cluster has removed this server",
                                 "this server has failed",
                                 "this server was stopped"};
-  return {verdict.state, kReasons.at(static_cast<std::size_t>(verdict.state)), "",
-          verdict.is_ready};
+  const char* reason = kReasons.at(static_cast<std::size_t>(verdict.state));
+  if (verdict.Has(VerdictCause::kNoRoom)) reason = "this server has no room for another client";
+  if (verdict.Has(VerdictCause::kNoCertificate)) reason = "this server has no working certificate";
+  return {verdict.state, reason, "", verdict.is_ready, verdict.causes};
 }
 
 }  // namespace paxos

@@ -11,6 +11,7 @@
 #include "storage/files/disk_space.h"
 #include "storage/journal/replay.h"
 #include "storage/log/leveldb_log.h"
+#include "storage/log/leveldb_terms.h"
 #include "storage/log/log_end.h"
 #include "storage/making.h"
 #include "storage/verdict.h"
@@ -121,7 +122,7 @@ Status TellForbidden(const std::string& database, const Status& failure) {
   if (failure.code() != ErrorCode::kIo || !names) return failure;
   const bool is_forbidden = std::any_of(names->begin(), names->end(), [&](const std::string& name) {
     const std::string path = database + "/" + name;
-    if (failure.message().find(path) == std::string::npos) return false;
+    if (!detail::QuotesPath(failure, path)) return false;
     const Result<FileReader> file = FileReader::Open(path);
     return !file && file.error().code() == ErrorCode::kNotPermitted;
   });

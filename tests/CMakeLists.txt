@@ -312,6 +312,11 @@ if(QUORATE_PROGRAMS)
     --tls --seconds 90 --seed 2 --dir ${CMAKE_CURRENT_BINARY_DIR})
   hosts_test(RealHostsTest.ALargeSnapshotCausesNoElectionInOtherGroups hosts/snapshot_test
     --dir ${CMAKE_CURRENT_BINARY_DIR})
+  add_executable(crowded_server hosts/crowded_server.cc)
+  target_link_libraries(crowded_server PRIVATE quorate::service)
+  add_dependencies(process_test crowded_server)
+  hosts_test(CrowdTest.TenTimesTheClientsEndNoServer hosts/crowd_test)
+  set_tests_properties(CrowdTest.TenTimesTheClientsEndNoServer PROPERTIES LABELS process)
   hosts_test(RealHostsTest.PrometheusScrapesThemAndRaisesAlerts hosts/monitoring_test)
   hosts_test(DamageTest.NoGroupOnAJournalIsSilentlyWrong storage/damage_campaign --journal --trials 60)
 

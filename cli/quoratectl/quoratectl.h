@@ -33,6 +33,7 @@ struct Words {
   std::vector<std::string> hosts{};
   bool adds_read_replica = false;
   bool needs_all_ready = false;
+  bool is_long = false;
   AdminClient::Loss loss{};
 };
 

@@ -62,9 +62,10 @@ struct HostView {
   std::map<std::string, std::size_t> states{};
   std::vector<std::string> troubles{};
   json::array replicas{};
+  std::string fields{};
 };
 
-HostView ViewOf(const Survey& survey, const HostInfo& host) {
+HostView ViewOf(const Survey& survey, const HostInfo& host, bool is_long) {
   HostView view;
   const std::string name = host.self.name.empty() ? host.address : host.self.name;
   if (!host.trouble.ok())
@@ -86,6 +87,9 @@ HostView ViewOf(const Survey& survey, const HostInfo& host) {
       view.troubles.push_back(title + " is " + Describe(replica->verdict));
     view.replicas.push_back(json::object{
         {"group", AsUtf8(group)}, {"leads", leads}, {"verdict", VerdictToJson(replica->verdict)}});
+    if (!replica->status || !is_long) continue;
+    view.replicas.back().as_object()["fields"] = FieldsToJson(*replica->status);
+    view.fields += "\n# " + Printable(title) + "\n" + StatusToText(*replica->status);
   }
   return view;
 }
@@ -104,8 +108,10 @@ void ShowStatus(const Words& words, const Survey& survey) {
   Rows rows{{"HOST", "ADDRESS", "GROUPS", "LEADS", "SET ASIDE", "VERDICT"}};
   json::array hosts;
   std::string troubles;
+  std::string fields;
   for (const HostInfo& host : survey.hosts) {
-    const HostView view = ViewOf(survey, host);
+    const HostView view = ViewOf(survey, host, words.is_long);
+    fields += view.fields;
     const auto count = [&](std::size_t number) {
       return host.trouble.ok() ? std::to_string(number) : "-";
     };
@@ -128,7 +134,7 @@ void ShowStatus(const Words& words, const Survey& survey) {
     hosts.push_back(std::move(object));
   }
   Print(words, json::object{{"hosts", hosts}},
-        Table(rows) + (troubles.empty() ? "" : "\n") + troubles);
+        Table(rows) + (troubles.empty() ? "" : "\n") + troubles + fields);
 }
 
 std::optional<std::uint64_t> LagOf(const GroupInfo& group, const MemberStatus& member) {
@@ -233,6 +239,9 @@ void AddShowingCommands(AdminCommands& commands, Words& words) {
     command.options().AddFlag("--all-ready",
                               "Exit with 75 unless all voters are ready, as before you stop a host",
                               [&words] { words.needs_all_ready = true; });
+    if (show == ShowStatus)
+      command.options().AddFlag("--long", "Also show all fields of each replica's status",
+                                [&words] { words.is_long = true; });
     command.AddOptionalOperand("GROUP", "Only this group", NameInto(words.group));
   };
   add(kStatusHelp, ShowStatus);

@@ -5,7 +5,6 @@
 
 #include "lockservice/access/renewals.h"
 #include "lockservice/access/secrets.h"
-#include "lockservice/reason.h"
 #include "lockservice/server/inventory.h"
 #include "net/streams/listening_socket.h"
 
@@ -121,7 +120,7 @@ Clearance NativeCaller::ClearByRules(RequestBody& body) {
   if (!access_.RightsOf(*caller_).administers) clearance.owner = owner_;
   if (const auto* call = std::get_if<CallRequest>(&body)) {
     const paxos::Status may = access_.Permit(*caller_, call->operation);
-    if (!may.ok()) clearance.call_refusal = Refused{std::string(kForbidden) + may.message()};
+    if (!may.ok()) clearance.call_refusal = detail::ForbidCall(may.message());
   }
   return clearance;
 }
@@ -147,7 +146,7 @@ void NativeCaller::ClearRenewal(const Request& request, Clearance& clearance) {
   if (clearance.refusal || std::holds_alternative<KeepAliveRequest>(request.body)) return;
   if (call != nullptr && !clearance.call_refusal) {
     const paxos::Status may = detail::PermitRenewals(access_, *caller_, *state_, call->operation);
-    if (!may.ok()) clearance.call_refusal = Refused{std::string(kForbidden) + may.message()};
+    if (!may.ok()) clearance.call_refusal = detail::ForbidCall(may.message());
   }
   // [X1] A cancel or a refused call can bring the grant of a sending that older rules let in.
   const bool is_permitted = call != nullptr && !clearance.call_refusal;
@@ -220,7 +219,7 @@ void NativeCaller::ReviewGrant(OutgoingResponse& response) {
   const paxos::Status may = detail::PermitKeeping(access_, *caller_, *state_, holder);
   if (may.ok()) return;
   kept_ = {};
-  response.body = ResponseBody(Refused{std::string(kSessionForbidden) + may.message()});
+  response.body = ResponseBody(detail::ForbidSession(may.message()));
 }
 
 void NativeCaller::ReviewOwn(RequestId id, ResponseBody& body) {
@@ -236,7 +235,7 @@ void NativeCaller::ReviewOwn(RequestId id, ResponseBody& body) {
   }
   const auto audited = audited_.extract(id);
   const auto* refused = std::get_if<Refused>(&body);
-  if (refused != nullptr && detail::IsOfAnotherUser(refused->why))
+  if (refused != nullptr && refused->reason == paxos::ErrorReason::kOfAnotherUser)
     static_cast<void>(access_.Refuse(*caller_, {"use session"}, std::string(kOfAnotherUser)));
   if (audited.empty()) return;
   if (refused != nullptr) audited.mapped()->End("failed", refused->why);

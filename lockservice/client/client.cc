@@ -58,10 +58,10 @@ CallError Unreadable() {
 
 CallError AsUsersHearIt(CallError error, const std::string& why_session_is_forbidden) {
   if (error.why == CallFailure::kRefused &&
-      detail::ReadRefusal(error.message).code() == paxos::ErrorCode::kOverloaded)
+      detail::ReadRefusal({error.message, error.reason}).code() == paxos::ErrorCode::kOverloaded)
     error.why = CallFailure::kOverloaded;
   if (error.why == CallFailure::kSessionLost && !why_session_is_forbidden.empty())
-    error.message = why_session_is_forbidden;
+    error = {error.why, why_session_is_forbidden, paxos::ErrorReason::kSessionForbidden};
   return error;
 }
 
@@ -259,8 +259,7 @@ void Client::OnDisconnected(Instant now, LinkId link) {
 
 void Client::OnResponse(Instant now, LinkId link, const Response& response) {
   const auto* refused = std::get_if<Refused>(&response.body);
-  if (refused != nullptr &&
-      detail::ReadRefusal(refused->why).reason() == paxos::ErrorReason::kSessionForbidden &&
+  if (refused != nullptr && detail::ForbidsSession(ReasonOf(*refused)) &&
       calls_.validity().IsOpen()) {
     // An earlier sending may have taken a lock. Only the end of the session surely gives it back.
     const CommandResult expired{paxos::SessionError::kExpired};
@@ -359,7 +358,8 @@ void Client::OnReply(const paxos::EndedCall& call, const std::string& payload) {
   const Operation asked = *paxos::Decode<Operation>(call.asked);
   // [U1] It was valid, so the log's level is too low for it.
   if (NeedsObjectsLevel(asked) && *reply == OperationReply(LockError::kBadOperation))
-    return Complete(call, CallError{CallFailure::kOverloaded, std::string(kNotUpgraded)});
+    return Complete(call, CallError{CallFailure::kOverloaded, std::string(kNotUpgraded),
+                                    paxos::ErrorReason::kOldServers});
   if (call.audience == paxos::Audience::kNobody) GiveBackTaken(asked, *reply);
   const auto* granted = std::get_if<Granted>(&*reply);
   const auto* acquire = detail::Find<lockservice::Acquire>(asked);

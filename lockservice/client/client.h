@@ -76,7 +76,10 @@ using paxos::ShortText;
 
 // The servers do not permit it. With kRefused, nothing was done. With kSessionLost, they do not let
 // this client use the session, and the client has given it up.
-inline bool IsForbidden(const CallError& error) { return error.message.starts_with(kForbidden); }
+inline bool IsForbidden(const CallError& error) {
+  const paxos::ErrorReason reason = ReasonOf(error);
+  return reason == paxos::ErrorReason::kForbidden || detail::ForbidsSession(reason);
+}
 
 using CallResult = std::variant<CallError, paxos::SessionOpened, paxos::SessionClosed, Granted,
                                 Busy, Released, Touched, LockError, ReadResult, StatusResult,

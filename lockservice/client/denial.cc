@@ -87,7 +87,7 @@ ErrorReason ReasonOfDenial(Denial why) {
 // [X1] The session client reports a time-out, a withdrawal or a refusal only once no sending of the
 // call can take effect any more. The end of a session leaves open what became of its calls.
 Status ToStatus(const CallError& error) {
-  const Status refusal = detail::ReadRefusal(error.message);
+  const Status refusal = detail::ReadRefusal({error.message, error.reason});
   const bool is_session_forbidden = refusal.reason() == ErrorReason::kSessionForbidden;
   switch (error.why) {
     case CallFailure::kTimedOut:
@@ -101,7 +101,7 @@ Status ToStatus(const CallError& error) {
       return Status(ErrorCode::kUnavailable, error.message + "; open another session")
           .WithReason(is_session_forbidden ? refusal.reason() : ErrorReason::kSessionEnded);
     case CallFailure::kUnreachable:
-      if (error.message == detail::kAbandoned)
+      if (error.reason == ErrorReason::kCancelled)
         return Status(ErrorCode::kConflict, error.message).WithReason(ErrorReason::kCancelled);
       return Status(ErrorCode::kNotFound, "no leader answers: " + error.message)
           .WithReason(ErrorReason::kNoAnswer);

@@ -55,7 +55,7 @@ LevelGate::Opened LevelGate::OnResponse(const Response& response, std::uint32_t 
     } else if (status == nullptr) {
       opened.answers.push_back({request.id, response.body});
     } else if (status->role == "leader") {
-      opened.answers.push_back({request.id, Refused{std::string(kNotUpgraded)}});
+      opened.answers.push_back({request.id, detail::NotUpgraded()});
     } else {
       // The client leaves, and sends the others again behind this one.
       opened.answers.push_back({request.id, NotLeader{status->leader, status->leader_address}});

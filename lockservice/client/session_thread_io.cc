@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "lockservice/client/deadline_io.h"
-#include "lockservice/reason.h"
 #include "paxos/check.h"
 #include "paxos/threads.h"
 
@@ -53,8 +52,7 @@ bool IsUnanswered(const CallResult& result) {
 
 bool WaitsForUpgrade(const CallResult& result) {
   const auto* error = std::get_if<CallError>(&result);
-  return error != nullptr &&
-         detail::ReadRefusal(error->message).reason() == paxos::ErrorReason::kOldServers;
+  return error != nullptr && ReasonOf(*error) == paxos::ErrorReason::kOldServers;
 }
 
 bool IsBusy(const CallResult& result) {
@@ -295,7 +293,8 @@ void SessionThread::Withdraw(Caller& caller) {
   if (!caller.on_end) return;
   if (caller.is_pausing) return Finish(caller, CallError{CallFailure::kCancelled, "withdrawn"});
   if (caller.terms.is_abandoned_at_cancel)
-    return Finish(caller, CallError{CallFailure::kUnreachable, std::string(detail::kAbandoned)});
+    return Finish(caller, CallError{CallFailure::kUnreachable, std::string(detail::kAbandoned),
+                                    paxos::ErrorReason::kCancelled});
   link_->client().Cancel(Now(), caller.call);
   link_->client().StopReading(Now(), caller.call);
 }

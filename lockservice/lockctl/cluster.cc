@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "lockservice/lockctl/format.h"
-#include "lockservice/reason.h"
 
 namespace lockservice {
 
@@ -27,8 +26,7 @@ void TellStaleness(const StaleResult& stale) {
 
 bool IsNotUpgraded(const std::optional<CallResult>& result) {
   const auto* error = result ? std::get_if<CallError>(&*result) : nullptr;
-  return error != nullptr &&
-         detail::ReadRefusal(error->message).reason() == paxos::ErrorReason::kOldServers;
+  return error != nullptr && ReasonOf(*error) == paxos::ErrorReason::kOldServers;
 }
 
 std::string PortHint(const paxos::Status& trouble) {
@@ -98,6 +96,12 @@ std::optional<CallResult> Cluster::OnceUpgraded(const std::function<CallId()>& s
   const paxos::Instant give_up = Now() + settings_.patience;
   std::optional<CallResult> result = Wait(start());
   while (IsNotUpgraded(result) && Pause(give_up)) result = Wait(start());
+  if (!IsNotUpgraded(result) || Now() < give_up) return result;
+  // A new cluster refuses with the same words, and only its verdict tells the two apart.
+  const std::optional<CallResult> told = Wait(client().Status(Now(), std::chrono::seconds{2}));
+  const auto* status = told ? std::get_if<StatusResult>(&*told) : nullptr;
+  if (status != nullptr && status->verdict && status->verdict->Has(paxos::VerdictCause::kFounding))
+    std::get<CallError>(*result).message = status->verdict->reason;
   return result;
 }
 

@@ -2,10 +2,12 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "lockservice/lockd/meters.h"
 #include "lockservice/lockd/protection.h"
+#include "net/client_budget.h"
 
 namespace lockservice {
 namespace {
@@ -72,6 +74,7 @@ Doors::Doors(paxos::net::Runtime& runtime, const RunPlan& plan, const Server& se
 
 paxos::Status Doors::Open(DoorPlan plan) {
   for (paxos::net::StreamPortOptions* port : plan.ports()) {
+    port->on_open_for_clients = [this](auto check) { checks_of_room_.push_back(std::move(check)); };
     port->tls = protection_.tls();
     port->admits_plain_from_afar = protection_.admits_plain();
   }
@@ -82,8 +85,18 @@ paxos::Status Doors::Open(DoorPlan plan) {
   if (open.ok())
     open = OpenIfPlanned(plan.http, "open the HTTP port", context_, doors::OpenHttpDoor, http_);
   if (!open.ok()) return open;
+  // Under a cap on memory, the doors' buffers shrink as those of the native port do.
+  const std::size_t bytes_max = paxos::net::detail::ClientMemory::Measure().bytes_max / 2;
+  for (doors::Budget* each : {&gateway_.budgets().stream_bytes, &gateway_.budgets().http_bytes})
+    each->SetLimit(std::min(each->limit(), bytes_max));
   return OpenIfPlanned(plan.zookeeper, "open the ZooKeeper port", context_,
                        doors::OpenZooKeeperDoor, zookeeper_);
+}
+
+paxos::Status Doors::CheckRoom() const {
+  for (const auto& check : checks_of_room_)
+    if (paxos::Status room = check(); !room.ok()) return room;
+  return paxos::Status::Ok();
 }
 
 void Doors::Stop(std::function<void()> then) {

@@ -46,6 +46,8 @@ class Doors {
   // For StatusResult. `own_host` stands in if the port listens on all addresses.
   [[nodiscard]] std::string HttpUrl(const std::string& own_host) const;
   [[nodiscard]] std::string RedisAddress(const std::string& own_host) const;
+  // kOverloaded: some door would turn the next client away.
+  [[nodiscard]] paxos::Status CheckRoom() const;
 
  private:
   void StopWhenIdle(paxos::Instant deadline);
@@ -58,6 +60,7 @@ class Doors {
   doors::DoorContext context_;
   paxos::net::News warnings_{std::chrono::hours{1}};
   std::string redis_announced_;
+  std::vector<std::function<paxos::Status()>> checks_of_room_;  // One for each open port.
   std::unique_ptr<doors::OpenDoor> redis_;
   std::unique_ptr<doors::OpenDoor> http_;
   std::unique_ptr<doors::OpenDoor> zookeeper_;

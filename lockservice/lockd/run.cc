@@ -25,6 +25,7 @@
 #include "net/service/shell.h"
 #include "net/slices.h"
 #include "net/starting.h"
+#include "paxos/health.h"
 
 namespace lockservice {
 
@@ -128,8 +129,12 @@ class Lockd final {
   Status Recover() {
     Status recovered = shell_.Start(server_.session_server(), loop_);
     shell_.LogSlowTurns();
-    shell_.WaitFor([this] { return server_.WhyItWaits(); });
-    server_.TakeVerdictFrom([this] { return shell_.status().verdict; });
+    shell_.AmendStatusBy([this](paxos::NodeStatus& status) {
+      server_.AddWait(status);
+      const Status native = loop_.CheckRoom();
+      paxos::detail::AddFullPort(status, native.ok() && doors_ ? doors_->CheckRoom() : native);
+    });
+    server_.TakeStatusFrom([this] { return shell_.status(); });
     if (!recovered.ok()) return WithAdvice(recovered, plan_.patient());
     const bool is_begun = server_.node().replica().compaction().newest().mark != paxos::Slot{};
     if (!plan_.begins_with_snapshot || is_begun) return recovered;

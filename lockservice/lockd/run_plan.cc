@@ -9,6 +9,7 @@
 #include "lockservice/lockd/directory/notes.h"
 #include "lockservice/lockd/members/contact.h"
 #include "lockservice/server/server_io.h"
+#include "net/client_budget.h"
 #include "net/service/names.h"
 #include "storage/data_directory.h"
 
@@ -240,7 +241,9 @@ Status ShareFiles(const ServeFlags& flags, std::size_t files, RunPlan& plan) {
                 (flags.clients_max > 0 ? "; raise that limit, or lower --clients-max" : "")};
   }
   const ServerLoopOptions usual;
-  const std::size_t share = std::min((files - kFilesOfItsOwn) / ports, usual.connections_max);
+  // Each port has its share, so a crowd at a door keeps nobody from the native port.
+  const std::size_t all = std::min(files - kFilesOfItsOwn, paxos::net::detail::ReadClientsMax());
+  const std::size_t share = std::min(all / ports, usual.connections_max);
   plan.clients_max = flags.clients_max > 0 ? flags.clients_max : share;
   plan.clients_per_address_max = flags.clients_per_address_max > 0
                                      ? flags.clients_per_address_max

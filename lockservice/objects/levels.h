@@ -17,6 +17,7 @@
 //                    and the opaque actions and queries
 //             10     the verdict in a status, and ties (paxos/session/tie.h)
 //      8             force in the history (force.h), ScriptCommit, and excused keys (KeyMarks)
+//             11     reasons as numbers, and all fields of a status
 //
 // A release adds at most one level of each kind.
 #pragma once
@@ -56,7 +57,8 @@ inline constexpr std::uint32_t kContendersClientLevel = detail::ClientLevelFor(k
 inline constexpr std::uint32_t kVerdictClientLevel = 10;
 inline constexpr std::uint32_t kTiesClientLevel = 10;
 inline constexpr std::uint32_t kBatchesClientLevel = 10;
+inline constexpr std::uint32_t kReasonsClientLevel = 11;
 // The highest client level that this version understands.
-inline constexpr std::uint32_t kClientLevel = kVerdictClientLevel;
+inline constexpr std::uint32_t kClientLevel = kReasonsClientLevel;
 
 }  // namespace lockservice

@@ -65,7 +65,7 @@ struct Judge {
   }
   Verdict operator()(const detail::OpaqueQuery& opaque) const {
     const auto query = paxos::Decode<detail::InventoryQuery>(opaque.bytes);
-    if (!query) return Refused{std::string(kNotUpgraded)};
+    if (!query) return detail::NotUpgraded();
     const auto* keys = std::get_if<detail::ListKeySizes>(&*query);
     return keys != nullptr ? (*this)(*keys) : std::nullopt;
   }

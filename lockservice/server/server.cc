@@ -141,7 +141,10 @@ void OutgoingResponse::AppendTo(std::string* out, std::uint32_t level) const {
     paxos::BinaryWriter(out, VersionFor(level)).Write(older ? *older : *own);
     return;
   }
-  paxos::AppendAnswer(std::get<paxos::ServerAnswer>(body), out);
+  const auto& answer = std::get<paxos::ServerAnswer>(body);
+  if (const auto* refused = std::get_if<Refused>(&answer))
+    return paxos::BinaryWriter(out, VersionFor(level)).Write(ResponseBody(*refused));
+  paxos::AppendAnswer(answer, out);
 }
 
 // ---- requests -------------------------------------------------------------------------------
@@ -240,12 +243,50 @@ void Server::Reply(const Asker& asker, ResponseBody body) {
 
 // ---- what it is like ------------------------------------------------------------------------
 
+// [U1] A new log begins at the first level, as that of a cluster does which is being upgraded.
+paxos::Status Server::CheckHasLeases() const {
+  using paxos::ErrorCode;
+  if (node().replica().learner().position().levels.machine >= kLeasesLevel) return {};
+  const auto is_older = [](const paxos::MemberStatus& each) {
+    return each.levels && each.levels->machine < kLeasesLevel;
+  };
+  const paxos::MembersStatus all = node().members(now_);
+  if (std::ranges::any_of(all.members, is_older))
+    return paxos::Status(ErrorCode::kUnavailable, std::string(kNotUpgraded))
+        .WithReason(paxos::ErrorReason::kOldServers);
+  std::string missing;
+  for (const paxos::MemberStatus& each : all.members) {
+    if (!each.levels && each.member.node != all.node)
+      missing += (missing.empty() ? "" : ", ") + TitleOf(each.member);
+  }
+  if (missing.empty()) return {ErrorCode::kUnavailable, "the cluster is just starting"};
+  return {
+      ErrorCode::kUnavailable,
+      "the cluster waits until all its servers have run together once. Start these: " + missing};
+}
+
 std::string Server::WhyItWaits() const {
-  if (node().failed() || node().replica().learner().position().levels.machine >= kLeasesLevel)
-    return "";
-  return node().status().verdict.is_ready
-             ? "its doors grant nothing, since " + std::string(kNotUpgraded)
-             : "";
+  const paxos::Status has_leases = node().failed() ? paxos::Status() : CheckHasLeases();
+  if (has_leases.ok() || !node().status().verdict.is_ready) return "";
+  return "its doors grant nothing, since " + has_leases.message();
+}
+
+void Server::AddWait(paxos::NodeStatus& status) const {
+  using enum paxos::VerdictCause;
+  const std::string why = WhyItWaits();
+  if (why.empty()) return;
+  const bool is_upgrade = CheckHasLeases().reason() == paxos::ErrorReason::kOldServers;
+  paxos::detail::AddWait(status, why, is_upgrade ? kUpgrade : kFounding);
+}
+
+paxos::NodeStatus Server::WholeStatusAt(paxos::Instant now) const {
+  if (shells_status_) return shells_status_();
+  paxos::NodeStatus status = node().status();
+  status.applied_index = applied();
+  AddWait(status);
+  paxos::detail::AddAge(status, AgeAt(now), options_.age_check_interval);
+  if (shells_verdict_) paxos::detail::SetVerdict(status, shells_verdict_());
+  return status;
 }
 
 StatusResult Server::DescribeNodeAt(paxos::Instant now) const {
@@ -253,10 +294,8 @@ StatusResult Server::DescribeNodeAt(paxos::Instant now) const {
   StatusResult status;
   status.node = options_.replica.self;
   status.name = options_.nodes.at(status.node).name;
-  paxos::NodeStatus state = node().status();
-  paxos::detail::AddWait(state, WhyItWaits());
-  paxos::detail::AddAge(state, AgeAt(now), options_.age_check_interval);
-  status.verdict = shells_verdict_ ? shells_verdict_() : state.verdict;
+  const paxos::NodeStatus& state = status.whole.emplace(WholeStatusAt(now));
+  status.verdict = state.verdict;
   status.role = ShortText(state.role);
   status.leader = state.leader;
   if (status.leader) {
@@ -328,7 +367,7 @@ void Server::AnswerRead(const Asker& asker, const Query& query) {
 // off.
 void Server::AnswerWatch(const Asker& asker, ReadEvents read) {
   if (node().replica().learner().position().levels.machine < kObjectsLevel)
-    return Reply(asker, Refused{std::string(kNotUpgraded)});
+    return Reply(asker, detail::NotUpgraded());
   std::optional<ReadResult> result = ResultFor(asker, read);
   if (!result) return;
   const auto& page = std::get<EventPage>(result->reply);
@@ -455,7 +494,8 @@ void Server::ServeIfCleared(ConnectionId from, Request&& request, Clearance clea
   auto then = [this, body = std::move(request.body), refusal = std::move(clearance.call_refusal)](
                   const Asker& to, Finding finding) {
     if (finding == Finding::kOwn) return OnCleared(to, body, refusal);
-    if (finding == Finding::kOfAnotherUser) return Reply(to, Forbid(body, kOfAnotherUser));
+    if (finding == Finding::kOfAnotherUser)
+      return Reply(to, detail::ForbidSession(kOfAnotherUser, paxos::ErrorReason::kOfAnotherUser));
     Reply(to, CommandResult{paxos::SessionError::kExpired, applied()});
   };
   gate_.Examine(now_, asker, use, std::move(then));
@@ -487,8 +527,9 @@ bool Server::HasRoomFor(const paxos::SessionCommand& command) const {
 
 Refused Server::LogIsFull() const {
   return Refused{std::string(kLogIsFull) + " (" + SizeText(options_.replica.log_bytes_max) +
-                 "): no more locks are granted until the servers are started with a larger "
-                 "--log-max"};
+                     "): no more locks are granted until the servers are started with a larger "
+                     "--log-max",
+                 paxos::ErrorReason::kLogFull};
 }
 
 paxos::Instant Server::WatchQuorum(paxos::Instant now) {

@@ -164,12 +164,20 @@ class Server final : private paxos::SessionServerEvents {
   void TakeVerdictFrom(std::function<paxos::ServerVerdict()> shell) {
     shells_verdict_ = std::move(shell);
   }
+  // Internal. A shell's status in place of its own. The shell must call AddWait for it.
+  void TakeStatusFrom(std::function<paxos::NodeStatus()> shell) {
+    shells_status_ = std::move(shell);
+  }
+  void AddWait(paxos::NodeStatus& status) const;
+  // Internal. kUnavailable: why the log is below kLeasesLevel, which the doors need.
+  [[nodiscard]] paxos::Status CheckHasLeases() const;
   void set_http_url(std::string url) { http_url_ = std::move(url); }
   void set_redis_address(std::string address) { redis_address_ = std::move(address); }
   // For MembersResult.
   void set_cluster(paxos::ClusterId cluster) { cluster_ = cluster; }
 
  private:
+  [[nodiscard]] paxos::NodeStatus WholeStatusAt(paxos::Instant now) const;
   // ---- permissions
   void OnTies(ConnectionId from, const RequestBody& body);
   void ServeIfCleared(ConnectionId from, Request&& request, Clearance clearance);
@@ -220,6 +228,7 @@ class Server final : private paxos::SessionServerEvents {
                                     options_.replica.election_timeout_max};
   paxos::Instant now_{};
   std::function<paxos::ServerVerdict()> shells_verdict_;
+  std::function<paxos::NodeStatus()> shells_status_;
   std::size_t connections_ = 0;
   std::string http_url_;
   std::string redis_address_;

@@ -98,7 +98,9 @@ class ServerLoop::ClientPort final : public paxos::net::detail::ClientListener::
   }
   Status MayBackUp(const BackupRequest& request) override {
     const Status may = caller_ ? caller_->Permit(request) : Status::Ok();
-    return may.ok() ? may : Status(may.code(), std::string(kForbidden) + may.message());
+    return may.ok() ? may
+                    : Status(may.code(), std::string(kForbidden) + may.message())
+                          .WithReason(paxos::ErrorReason::kForbidden);
   }
   bool IsAdmitted() override { return !caller_ || caller_->Admit().ok(); }
   bool IsAdmittedFromAfar() override { return !caller_ || caller_->AdmitFromAfar().ok(); }

@@ -81,6 +81,9 @@ class ServerLoop final : public paxos::net::NodeLoop {
   // For lockd's doors, whose turns must follow this loop's. They count as this server.
   [[nodiscard]] detail::NearServer& near_server() { return near_ports_; }
 
+  // Internal. As in ClientListener.
+  [[nodiscard]] paxos::Status CheckRoom() const { return clients_.CheckRoom(); }
+
   paxos::Instant OnTurn(paxos::Instant now) override;
 
  private:

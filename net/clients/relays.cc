@@ -6,6 +6,8 @@
 #include <optional>
 #include <utility>
 
+#include "net/streams/listening_socket.h"
+
 namespace paxos::net::detail {
 namespace {
 
@@ -49,7 +51,10 @@ Result<Relays::Attempt> Relays::OnRequest(Connection& from, const RelayRequest& 
     return NoRelay("this server knows of no leader at that address");
   if (known.leader == self_.node) return ended(GreetAnew(from, *client));  // behind a balancer
   const std::shared_ptr<void> place = listener_.TakePlace();
-  if (place == nullptr) return Status(ErrorCode::kOverloaded, "too many connections to relay");
+  if (place == nullptr) {
+    CountTurnedAway();
+    return Status(ErrorCode::kOverloaded, "too many connections to relay");
+  }
   auto dial = std::make_unique<RelayDial>(
       runtime_, access_, RelayRequest{known.address, from.remote()},
       [this, &from, place](const Result<RelayDial::Socket>& leader) {

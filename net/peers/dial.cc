@@ -205,9 +205,11 @@ void Dial::Attempt::OnGreetingFailed(Greeter& /*greeter*/, GreetingFailure how, 
   const auto finished = std::move(greeter_);
   switch (how) {
     case GreetingFailure::kBroken:
-      if (why == detail::TrunkIsOutdated() && !std::exchange(has_begun_anew_, true)) return Begin();
-      if (why == detail::NoTrunkThere()) return DialDirectly();
-      if (options_.falls_back_to_plain && why == NoTlsAnswer()) return FallBackToPlain();
+      if (why.reason() == ErrorReason::kOutdatedTrunk && !std::exchange(has_begun_anew_, true))
+        return Begin();
+      if (why.reason() == ErrorReason::kNoTrunk) return DialDirectly();
+      if (options_.falls_back_to_plain && why.reason() == ErrorReason::kNoTls)
+        return FallBackToPlain();
       return Fail(DialFailure::kUnreachable, why);
     case GreetingFailure::kWeRefused:
       return Fail(DialFailure::kWeRefused, why);

@@ -37,6 +37,8 @@ class Greeter final : public ConnectionHandler {
   // The admitted connection, to be taken from OnGreeted.
   std::unique_ptr<Connection> Take() { return std::move(connection_); }
   const Connection& connection() const { return *connection_; }
+  // OnGreetingFailed follows.
+  void Close(Status why) { connection_->Close(std::move(why)); }
   // What the other side said, if it came to that.
   const std::optional<Hello>& theirs() const { return theirs_; }
 

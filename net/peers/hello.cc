@@ -173,7 +173,9 @@ Status JudgeRefusal(const HelloRefused& refused, PersistSeq durable) {
       "refused by " + ShortText(refused.by.role) + " " + ShortText(refused.by.node) + ": ";
   if (refused.code == ErrorCode::kDamaged && refused.remembered <= durable)
     return {ErrorCode::kUnavailable, by + "our hello was older than what it had heard of us"};
-  return {refused.code, by + refused.text};
+  const bool is_empty = refused.code == ErrorCode::kDamaged && durable == PersistSeq{};
+  return Status(refused.code, by + refused.text)
+      .WithReason(is_empty ? ErrorReason::kEmptyDisk : ErrorReason::kUnspecified);
 }
 
 Status detail::CheckInstance(const Hello& hello, const paxos::detail::Instance& ours) {
@@ -185,6 +187,9 @@ Status detail::CheckInstance(const Hello& hello, const paxos::detail::Instance& 
 
 Status detail::JudgeRefusalOf(const Hello& ours, const HelloRefused& refused) {
   Status why = JudgeRefusal(refused, ours.durable);
+  // Only a host gives a client this code (net/shared_port.h).
+  if (ours.role == Role::kClient && refused.code == ErrorCode::kUnavailable)
+    return why.WithReason(ErrorReason::kNoSuchGroup);
   const bool is_grave = why.code() == ErrorCode::kDamaged || why.code() == ErrorCode::kConflict ||
                         why.code() == ErrorCode::kForeign;
   if (!is_grave || !ours.instance) return why;

@@ -51,10 +51,14 @@ class [[nodiscard]] Future {
     return *state_->result;
   }
 
-  // Whether the result has come within that time.
+  // Whether the result has come within that time. A caller that gives up then has dealt with the
+  // failure, so nothing is logged.
   [[nodiscard]] bool wait_for(Duration time) const {
     std::unique_lock lock(state_->mutex);
-    return state_->is_set.wait_for(lock, time, [&] { return state_->result.has_value(); });
+    const bool has_come =
+        state_->is_set.wait_for(lock, time, [&] { return state_->result.has_value(); });
+    state_->is_given_up = !has_come && time > Duration{};
+    return has_come;
   }
 
   // What gives it its result.
@@ -70,7 +74,8 @@ class [[nodiscard]] Future {
   struct State {
     explicit State(Log to) : log(std::move(to)) {}
     ~State() {
-      if (result && !result->has_value() && !is_read) ReportUnread(log, result->error());
+      if (result && !result->has_value() && !is_read && !is_given_up)
+        ReportUnread(log, result->error());
     }
 
     const Log log;
@@ -78,6 +83,7 @@ class [[nodiscard]] Future {
     std::condition_variable is_set;
     std::optional<Result<T>> result;
     bool is_read = false;
+    bool is_given_up = false;
   };
 
   std::shared_ptr<State> state_;

@@ -85,13 +85,14 @@ class Host::Running {
                                     .client_listen = options_.client_listen},
                                    self_);
     if (status.ok()) status = directory_.Open();
+    if (status.ok()) status = CheckName();
     if (status.ok()) status = network_->ListenForPeers();
     if (status.ok())
       status = journal_.Open([this](const Status& why) {
         detail::WithoutExceptions(options_.log)(Severity::kError, why.message());
         groups_->Stop();
       });
-    if (status.ok()) status = network_->Open();
+    if (status.ok()) status = network_->Open([groups = groups_] { return groups->Names(); });
     if (status.ok()) status = NoteGroups();
     if (status.ok()) status = port_.emplace(loop_, launcher_.host(), supervisor_.get()).Open();
     if (status.ok() && !options_.http.empty()) status = OpenMonitor();
@@ -143,6 +144,20 @@ class Host::Running {
  private:
   using Shown = detail::HostGroups::Shown;
 
+  // A host that has had groups keeps the name that an earlier release has taken.
+  [[nodiscard]] Status CheckName() const {
+    const Result<std::vector<std::string>> groups = directory_.List();
+    if (!groups || !groups->empty() || !directory_.given_up().empty()) return Status::Ok();
+    const Status named =
+        self_.name.find(',') == std::string::npos
+            ? detail::CheckNewName(self_.name)
+            : Status(ErrorCode::kInvalidArgument,
+                     "a host's name has no comma, since commands take lists of names");
+    return named.WithMessage(
+        "HostOptions::self: " + named.message() +
+        ". A host that has lost its disk takes a new name, and replaces the old one");
+  }
+
   Status NoteGroups() {
     const Result<std::vector<std::string>> names = directory_.List();
     if (!names) return names.error();
@@ -153,16 +168,24 @@ class Host::Running {
 
   Status OpenMonitor() {
     const Status unknown(ErrorCode::kNotFound, "this host has no such group");
-    const auto text = [this, unknown](const std::string& group) -> Result<std::string> {
-      if (group.empty()) return SummaryOfGroups(groups_->Measure(Shown::kAll), options_.directory);
+    // The verdicts of groups know of their certificates, but a host may have no group yet.
+    const auto measure = [this, own = network_->ObstacleOfHost()] {
+      detail::HostMetrics all = groups_->Measure(Shown::kAll);
+      all.obstacle = all.groups.empty() ? own() : ObstacleOfGroups(all.groups);
+      return all;
+    };
+    const auto text = [this, unknown, measure](const std::string& group) -> Result<std::string> {
+      if (group.empty()) return SummaryOfGroups(measure(), options_.directory);
       const auto found = groups_->Measure(Shown::kAll, group).groups;
       if (found.empty() && !group.ends_with('*')) return unknown;
       return MetricsOfGroups(found);
     };
-    const auto obstacle = [this, unknown](const std::string& group) -> Result<std::string> {
+    const auto obstacle = [this, unknown,
+                           measure](const std::string& group) -> Result<std::string> {
       if (groups_->is_stopping()) return std::string("the host is stopping");
-      if (group.empty() || group.ends_with('*'))
-        return ObstacleOfGroups(groups_->Measure(Shown::kAll, group.empty() ? "*" : group).groups);
+      if (group.empty()) return measure().obstacle;
+      if (group.ends_with('*'))
+        return ObstacleOfGroups(groups_->Measure(Shown::kAll, group).groups);
       const std::optional<ReplicaInfo> replica = groups_->Describe(group);
       return replica ? Result<std::string>(detail::ObstacleOf(replica->verdict)) : unknown;
     };
@@ -286,7 +309,8 @@ std::string Host::metrics() const { return detail::MetricsOfGroups(running_->Mea
 
 std::map<std::string, ServerVerdict> Host::verdicts() const {
   std::map<std::string, ServerVerdict> all;
-  for (const auto& [group, measured] : running_->Measure()) all[group] = measured.facts.verdict;
+  for (const auto& [group, measured] : running_->Measure())
+    all[group] = measured.facts.status.verdict;
   return all;
 }
 

@@ -5,6 +5,8 @@
 #include <cstdio>
 #include <ctime>
 
+#include "net/encodings.h"
+
 namespace paxos::service {
 
 void LogToStderr(Severity severity, const std::string& line) {
@@ -19,8 +21,14 @@ void LogToStderr(Severity severity, const std::string& line) {
                                  kSeverities.at(static_cast<std::size_t>(severity)), line.c_str()));
 }
 
-Log detail::WithoutExceptions(Log log) {
+Log detail::InUtf8(Log log) {
   return [log = std::move(log)](Severity severity, const std::string& line) {
+    log(severity, net::detail::WithUtf8Only(line));
+  };
+}
+
+Log detail::WithoutExceptions(Log log) {
+  return [log = InUtf8(std::move(log))](Severity severity, const std::string& line) {
     try {
       log(severity, line);
     } catch (...) {

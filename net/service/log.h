@@ -18,6 +18,8 @@ void LogToStderr(Severity severity, const std::string& line);
 namespace detail {
 // For callers that have no service to end: a line at which `log` throws is dropped.
 Log WithoutExceptions(Log log);
+// Names of earlier releases may be in any encoding.
+Log InUtf8(Log log);
 }  // namespace detail
 
 }  // namespace paxos::service

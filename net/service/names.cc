@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "net/address.h"
+#include "net/encodings.h"
 #include "net/runtime.h"
 #include "paxos/random.h"
 
@@ -61,6 +62,14 @@ Result<MemberInfo> ParseServer(std::string_view text) {
   return MemberInfo{.name = std::string(name),
                     .peer_address = addresses->front(),
                     .client_address = addresses->back()};
+}
+
+Status detail::CheckNewName(std::string_view name) {
+  const std::string shown = net::detail::EscapeControls(name);
+  if (shown == name) return Status::Ok();
+  return Status(ErrorCode::kInvalidArgument,
+                "the name \"" + shown + "\" must be UTF-8, without characters that cannot be seen")
+      .WithoutEffect();
 }
 
 ClusterId ClusterIdOf(std::string_view cluster) { return ClusterId{AsId(HashOf(cluster, 0))}; }

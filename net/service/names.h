@@ -23,6 +23,9 @@ NodeId DrawNodeId();
 
 namespace detail {
 
+// For the name of a server that is being made. ParseServer takes more, as earlier releases did.
+Status CheckNewName(std::string_view name);
+
 inline std::vector<std::string_view> SplitAtCommas(std::string_view text) {
   std::vector<std::string_view> words;
   for (std::size_t begin = 0; begin <= text.size(); begin += words.back().size() + 1)

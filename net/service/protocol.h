@@ -20,6 +20,7 @@
 #include "paxos/node_status.h"
 #include "paxos/session/events.h"
 #include "paxos/session/protocol.h"
+#include "paxos/status_fields.h"
 
 namespace paxos::service {
 
@@ -32,6 +33,12 @@ namespace detail {
 // batches.
 inline constexpr std::uint32_t kTiesServiceLevel = 2;
 inline constexpr std::uint32_t kBatchesServiceLevel = 2;
+// What a client says as the group of its requests' frames, to a service or to a host. Released
+// ones say 0. From 1 on, it reads descriptions of kReasonsVersion (paxos/reasons.h).
+inline constexpr std::uint32_t kReasonsGroup = 1;
+constexpr unsigned VersionOfGroup(std::uint32_t group) {
+  return group >= kReasonsGroup ? paxos::detail::kReasonsVersion : kFormatVersion;
+}
 }  // namespace detail
 
 // How a server refuses an Inquiry that is newer than its program.
@@ -93,7 +100,12 @@ struct VerdictInquiry {
 struct VerdictReport {
   StatusReport report{};
   ServerVerdict verdict{};
-  friend PAXOS_SERIALIZE(VerdictReport, report, verdict);
+  std::optional<NodeStatus> whole{};
+  template <class Archive>
+  friend void serialize(Archive& ar, VerdictReport& r, unsigned version) {
+    ar& Named("report", r.report) & Named("verdict", r.verdict);
+    paxos::detail::SerializeFields(ar, r.whole, version);
+  }
 };
 }  // namespace detail
 

@@ -93,6 +93,7 @@ Shell::Shell(net::Runtime& runtime, ShellOptions options, storage::LevelDbStorag
       departure_(runtime),
       hangs_("the loop", options_.log, options_.watchers) {
   PAXOS_CHECK("SHELL", options_.log && options_.on_end);
+  if (options_.transport.shared_port == nullptr) share_.emplace();
   witness_.WriteThrough(disk.journaled_files());
   if (options_.tls == nullptr || options_.tls->is_of_host()) return;  // a host watches its own
   certificates_.emplace(runtime, options_.tls, options_.tls_folder, options_.log,
@@ -282,33 +283,35 @@ void Shell::AfterLastAnswers(std::function<void()> then) {
 
 // ---- what it is like ------------------------------------------------------------------------
 
+void Shell::WaitFor(std::function<std::string()> why) {
+  AmendStatusBy([why = std::move(why)](NodeStatus& status) {
+    if (why) paxos::detail::AddWait(status, why());
+  });
+}
+
 NodeStatus Shell::status() const {
+  const Instant now = net::Now();
   NodeStatus status = sessions_->node().status();
-  if (why_it_waits_) paxos::detail::AddWait(status, why_it_waits_());
-  paxos::detail::AddAge(status, sessions_->AgeAt(net::Now()), options_.age_check_interval);
+  status.applied_index = sessions_->applied();
+  if (amend_status_) amend_status_(status);
+  paxos::detail::AddAge(status, sessions_->AgeAt(now), options_.age_check_interval);
   if (!fork_note_.empty()) paxos::detail::AddNotedFork(status);
+  if (options_.tls != nullptr) detail::AddCertificate(status, *options_.tls);
+  if (net::detail::IsUnableToAccept(now)) {
+    paxos::detail::AddBarrier(status, VerdictCause::kNoRoom,
+                              "it has no file descriptor left for a new connection",
+                              "Raise its limit on open files");
+  }
   return status;
 }
 
-detail::ServerMetrics Shell::MeasureAt(const NodeStatus& current) const {
-  const Instant now = net::Now();
-  detail::NodeFacts facts{.cluster = options_.transport.cluster,
-                          .name = current.health.name,
-                          .verdict = current.verdict,
-                          .is_leader = sessions_->IsLeading(),
-                          .has_leader = current.leader.has_value(),
-                          .read_lease = current.read_lease,
-                          .damage = current.damage,
-                          .comparison = current.comparison,
-                          .applied = sessions_->applied(),
-                          .age = sessions_->AgeAt(now),
-                          .log_bytes = current.log_bytes,
-                          .log_bytes_max = current.health.log_bytes_max,
-                          .members = sessions_->node().members(now)};
+detail::ServerMetrics Shell::MeasureAt(NodeStatus current) const {
+  detail::NodeFacts facts{.status = std::move(current),
+                          .cluster = options_.transport.cluster,
+                          .members = sessions_->node().members(net::Now())};
   for (const MemberStatus& each : facts.members.members)
-    if (each.member.node == current.node) facts.member_role = each.member.role;
-  return {std::move(facts), measures(),
-          options_.tls != nullptr ? std::optional(options_.tls->TimeUntilExpiry()) : std::nullopt};
+    if (each.member.node == facts.status.node) facts.member_role = each.member.role;
+  return {std::move(facts), measures()};
 }
 
 }  // namespace paxos::service

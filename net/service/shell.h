@@ -20,6 +20,7 @@
 #include <optional>
 #include <string>
 
+#include "net/client_budget.h"
 #include "net/clock_watch.h"
 #include "net/node_loop.h"
 #include "net/service/admin/certificate_watch.h"
@@ -105,7 +106,7 @@ class Shell final : private NodeEvents, private net::TurnHandler {
   // The loop has stopped, so the lack of turns is no hang.
   void OnStopped() { hangs_.End(); }
   // While `why` returns something, that is why the server makes no progress.
-  void WaitFor(std::function<std::string()> why) { why_it_waits_ = std::move(why); }
+  void WaitFor(std::function<std::string()> why);
   // Whether or not the files have changed.
   void ReloadCertificates();
 
@@ -124,8 +125,10 @@ class Shell final : private NodeEvents, private net::TurnHandler {
   [[nodiscard]] std::string NameOf(NodeId node) const { return report_->NameOf(node); }
 
   // ---- internal
+  // `amend` adds the troubles of the program to each status.
+  void AmendStatusBy(std::function<void(NodeStatus&)> amend) { amend_status_ = std::move(amend); }
   [[nodiscard]] detail::ServerMetrics Measure() const { return MeasureAt(status()); }
-  [[nodiscard]] detail::ServerMetrics MeasureAt(const NodeStatus& current) const;
+  [[nodiscard]] detail::ServerMetrics MeasureAt(NodeStatus current) const;
   [[nodiscard]] detail::NodeMeasures measures() const { return meters_->Read(); }
 
  private:
@@ -147,6 +150,7 @@ class Shell final : private NodeEvents, private net::TurnHandler {
   net::Runtime& runtime_;
   const ShellOptions options_;
   storage::LevelDbStorage& disk_;
+  std::optional<net::detail::ServersShare> share_;  // a host has one for all its groups
   storage::Witness witness_;
   net::TcpTransport transport_;
   detail::ForkNote fork_note_;
@@ -154,7 +158,7 @@ class Shell final : private NodeEvents, private net::TurnHandler {
   Instant next_forced_hand_over_{};
   net::ClockWarnings clock_warnings_;
   std::optional<detail::CertificateWatch> certificates_;
-  std::function<std::string()> why_it_waits_;
+  std::function<void(NodeStatus&)> amend_status_;
   std::function<void()> after_hand_over_;  // while one is under way
   net::Timer departure_;
   detail::HangWatch hangs_;

@@ -14,13 +14,15 @@ auto FreshnessOf(const MembersStatus& view) {
 void CountVoters(const Survey& survey, const std::string& name, GroupInfo& group) {
   const MemberInfo* const leader =
       detail::MemberWithId(group.members, group.members.leader.value_or(NodeId{}));
+  bool is_at_work = false;
   for (const MemberStatus& each : group.members.members) {
     if (each.member.role != MemberRole::kVoter) continue;
     ++group.voters;
     const ReplicaInfo* const replica = survey.FindReplica(name, each.member.node);
     if (replica != nullptr && replica->verdict.is_ready) ++group.ready_voters;
+    is_at_work = is_at_work || (replica != nullptr && paxos::detail::IsAtWork(replica->verdict));
   }
-  if (leader != nullptr && group.ready_voters > 0) group.leader = leader->name;
+  if (leader != nullptr && is_at_work) group.leader = leader->name;
 }
 
 }  // namespace

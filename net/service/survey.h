@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "paxos/members/change.h"
+#include "paxos/status_fields.h"
 #include "paxos/verdict.h"
 
 namespace paxos::service {
@@ -19,7 +20,14 @@ struct ReplicaInfo {
   ServerVerdict verdict{};
   std::optional<MembersStatus> members{};  // as it knows them; none while it does not run
   std::string replaces{};                  // the member in whose place it has joined, or is joining
-  friend PAXOS_SERIALIZE(ReplicaInfo, group, node, verdict, members, replaces);
+  // None while it does not run, and from a host of release 0.5.
+  std::optional<NodeStatus> status{};
+  template <class Archive>
+  friend void serialize(Archive& ar, ReplicaInfo& r, unsigned version) {
+    ar& Named("group", r.group) & Named("node", r.node) & Named("verdict", r.verdict) &
+        Named("members", r.members) & Named("replaces", r.replaces);
+    paxos::detail::SerializeFields(ar, r.status, version);
+  }
 };
 
 // A Host. A lone Service is shown as a host with one replica.

@@ -4,11 +4,13 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cerrno>
 #include <string_view>
 #include <utility>
 
+#include "net/client_budget.h"
 #include "net/socket.h"
 
 namespace paxos::net {
@@ -26,7 +28,11 @@ constexpr Duration kUnableToAcceptAfter = std::chrono::seconds{3};
 std::atomic<std::uint64_t> sockets_turned_away{0};
 std::atomic<Instant> unable_to_accept_until{Instant::min()};
 
+Status TooManyConnections() { return {ErrorCode::kOverloaded, "too many connections"}; }
+
 }  // namespace
+
+void detail::CountTurnedAway() { ++sockets_turned_away; }
 
 std::uint64_t detail::SocketsTurnedAway() { return sockets_turned_away; }
 
@@ -88,38 +94,54 @@ void ListeningSocket::Pause() {
 
 void ListeningSocket::HandOver(int fd, std::shared_ptr<void> place) {
   const Address remote = RemoteOf(fd);
-  Admit({.fd = fd, .is_from_loopback = IsLoopback(remote)}, remote.host, std::move(place));
+  Admit({.fd = fd, .is_from_loopback = IsLoopback(remote)}, remote, std::move(place));
 }
 
 // The old function has the place that came with the socket.
 void ListeningSocket::HandOverRelayed(AcceptedSocket socket, const Address& origin) {
   socket.on_closed();
-  Admit({.fd = socket.fd, .relayed_from = origin}, origin.host,
+  Admit({.fd = socket.fd, .relayed_from = origin}, origin,
         std::make_shared<std::function<void()>>(std::move(socket.on_closed)));
 }
 
-void ListeningSocket::Admit(AcceptedSocket socket, const std::string& host,
+// A relayed socket has its place in the budget already.
+void ListeningSocket::Admit(AcceptedSocket socket, const Address& remote,
                             std::shared_ptr<void> place) {
-  if (!HasRoomFor(host)) return TurnAway(socket.fd);
+  if (!HasRoomFor(remote.host)) return TurnAway(socket.fd, remote, TooManyConnections());
+  Result<std::shared_ptr<void>> in_budget = nullptr;
+  if (options_.is_for_clients && !socket.relayed_from)
+    in_budget = detail::TakeClientsPlace(socket.fd, connections_ < options_.reserved);
+  if (!in_budget) return TurnAway(socket.fd, remote, in_budget.error());
   ++connections_;
-  ++connections_from_[host];
-  socket.on_closed = [weak = weak_from_this(), host, place = std::move(place)] {
+  ++connections_from_[remote.host];
+  socket.on_closed = [weak = weak_from_this(), host = remote.host,
+                      places = std::pair(std::move(place), *std::move(in_budget))] {
     if (const auto self = weak.lock()) self->Leave(host);
   };
   options_.on_socket(std::move(socket));
 }
 
 std::shared_ptr<void> ListeningSocket::TakePlace() {
-  if (connections_ >= options_.connections_max) return nullptr;
+  if (!CheckRoom().ok()) return nullptr;
   ++connections_;
   return {this, [weak = weak_from_this()](void* /*nothing*/) {
             if (const auto self = weak.lock()) --self->connections_;
           }};
 }
 
-// Nothing is waited for: whoever is too many gets what its socket takes at once.
-void ListeningSocket::TurnAway(int fd) const {
-  ++sockets_turned_away;
+Status ListeningSocket::CheckRoom() const {
+  if (connections_ >= options_.connections_max) return TooManyConnections();
+  const bool needs_budget = options_.is_for_clients && connections_ >= options_.reserved;
+  return needs_budget ? detail::CheckRoomForClient() : Status::Ok();
+}
+
+// Nothing is waited for: whoever is too many gets what its socket takes at once. Closing a socket
+// with unread bytes would discard that.
+void ListeningSocket::TurnAway(int fd, const Address& remote, const Status& why) const {
+  detail::CountTurnedAway();
+  if (options_.on_refusal) options_.on_refusal(remote, why);
+  std::array<char, 4096> unread{};
+  static_cast<void>(::recv(fd, unread.data(), unread.size(), MSG_DONTWAIT));
   const std::string bytes = options_.when_full();
   static_cast<void>(::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT));
   ::close(fd);

@@ -18,8 +18,9 @@
 namespace paxos::net {
 
 namespace detail {
-// Sockets for which a port of this process had no room. From any thread.
+// Sockets and channels for which a port of this process had no room. From any thread.
 std::uint64_t SocketsTurnedAway();
+void CountTurnedAway();
 // Whether connections have been waiting for seconds at a port of this process, which has no
 // descriptor or no memory to accept any of them. From any thread.
 bool IsUnableToAccept(Instant now);
@@ -44,6 +45,12 @@ struct ListeningOptions {
   std::function<std::string()> when_full{};
   // May call Close.
   std::function<void(AcceptedSocket)> on_socket{};
+
+  // ---- internal
+  bool is_for_clients = false;  // their sockets come out of the budget (net/client_budget.h)
+  std::size_t reserved = 32;    // so many of them get in even if that is used up
+  // Is told before `when_full` is asked.
+  std::function<void(const Address& remote, const Status& why)> on_refusal{};
 };
 
 class ListeningSocket final : public std::enable_shared_from_this<ListeningSocket> {
@@ -63,6 +70,8 @@ class ListeningSocket final : public std::enable_shared_from_this<ListeningSocke
   void HandOverRelayed(AcceptedSocket socket, const Address& origin);
   // Counts as a connection while it lives. Null: there is no room.
   std::shared_ptr<void> TakePlace();
+  // kOverloaded: it would turn the next socket away, wherever that comes from.
+  [[nodiscard]] Status CheckRoom() const;
 
   [[nodiscard]] const Address& address() const { return options_.address; }
   [[nodiscard]] std::size_t connections() const { return connections_; }
@@ -71,8 +80,8 @@ class ListeningSocket final : public std::enable_shared_from_this<ListeningSocke
   Status Bind();
   void Accept();
   void Pause();
-  void Admit(AcceptedSocket socket, const std::string& host, std::shared_ptr<void> place);
-  void TurnAway(int fd) const;
+  void Admit(AcceptedSocket socket, const Address& remote, std::shared_ptr<void> place);
+  void TurnAway(int fd, const Address& remote, const Status& why) const;
   [[nodiscard]] bool HasRoomFor(const std::string& host) const;
   void Leave(const std::string& host);
   void CloseSocket();

@@ -204,6 +204,14 @@ void SocketStream::Empty(std::string* queue) {
   if (queue->capacity() > kKeptQueueBytes) queue->shrink_to_fit();
 }
 
+void SocketStream::Shrink() {
+  outgoing().erase(0, std::exchange(written_, 0));
+  for (std::string* queue : {&queue_, &sealed_}) {
+    if (stage_ == Stage::kClosed) queue->clear();
+    queue->shrink_to_fit();
+  }
+}
+
 void SocketStream::WaitToWrite() {
   descriptor_.Await(detail::Ready::kToWrite);
   if (std::exchange(awaits_socket_, true)) return;

@@ -72,6 +72,9 @@ class SocketStream final : public Stream,
   [[nodiscard]] const std::string& remote() const override { return remote_; }
   [[nodiscard]] bool is_encrypted() const override { return tls_ != nullptr; }
   [[nodiscard]] std::optional<Certified> certified() const override;
+  [[nodiscard]] std::size_t held_bytes() const { return queue_.capacity() + sealed_.capacity(); }
+  // Frees what the queue does not use, and all of it once the stream is closed.
+  void Shrink();
   [[nodiscard]] bool IsTlsOutdated() const { return tls_ != nullptr && tls_->IsOutdated(); }
 
  private:

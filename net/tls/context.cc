@@ -110,8 +110,12 @@ Status Verify(const PemFiles& files, const Certificates& chain, int purpose, Tls
     return Unusable(files.certificate, WhyNotValid(error, files.authorities));
   }
   const STACK_OF(X509)* const verified = X509_STORE_CTX_get0_chain(check.get());
-  for (int i = 0; i < sk_X509_num(verified); ++i)
-    made->expiry = std::min(made->expiry, ExpiryOf(*sk_X509_value(verified, i)));
+  for (int i = 0; i < sk_X509_num(verified); ++i) {
+    const X509& each = *sk_X509_value(verified, i);
+    if (ExpiryOf(each) > made->expiry) continue;
+    made->expiry = ExpiryOf(each);
+    made->begin = BeginOf(each);
+  }
   return Status::Ok();
 }
 

@@ -29,6 +29,7 @@ struct TlsContext {
   std::shared_ptr<ssl_ctx_st> openssl{};
   std::optional<Certified> identity{};
   std::time_t expiry = 0;
+  std::time_t begin = 0;  // of the certificate that expires then
 };
 
 // kInvalidArgument, as in Tls::Load. If the set is refused as not valid yet, `*begin` is told the

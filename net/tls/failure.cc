@@ -10,6 +10,8 @@
 namespace paxos::net {
 namespace {
 
+constexpr int kNoSuchProtocolAlert = SSL_AD_REASON_OFFSET + SSL_AD_NO_APPLICATION_PROTOCOL;
+
 std::string AboutTheirCertificate(long error) {
   switch (error) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
@@ -46,7 +48,7 @@ std::string AboutTheError() {
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
       return "the other side does not accept our certificate (" + words +
              "); check its clock, its ca.crt, and the host name that it asked for";
-    case SSL_AD_REASON_OFFSET + SSL_AD_NO_APPLICATION_PROTOCOL:
+    case kNoSuchProtocolAlert:
       return detail::kNoSuchGroupWords;
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_VERSION_TOO_LOW:
@@ -60,10 +62,12 @@ std::string AboutTheError() {
 }  // namespace
 
 Status ExplainTlsFailure(const SSL& ssl) {
+  const bool lacks_group = ERR_GET_REASON(ERR_peek_error()) == kNoSuchProtocolAlert;
   std::string why = AboutTheError();
   if (const long error = SSL_get_verify_result(&ssl); error != X509_V_OK)
     why = "the other side's certificate " + AboutTheirCertificate(error);
-  return {ErrorCode::kNotPermitted, "TLS: " + why};
+  return Status(ErrorCode::kNotPermitted, "TLS: " + why)
+      .WithReason(lacks_group ? ErrorReason::kNoSuchGroup : ErrorReason::kUnspecified);
 }
 
 }  // namespace paxos::net

@@ -22,9 +22,11 @@ TlsSession& SessionOf(BIO* bio) { return *static_cast<TlsSession*>(BIO_get_data(
 }  // namespace
 
 Status NoTlsAnswer() {
-  return {ErrorCode::kUnavailable,
-          "the other side does not answer in TLS: give it certificates, or connect without TLS. "
-          "If it has them, it is starting or stopping, or has too many connections"};
+  return Status(
+             ErrorCode::kUnavailable,
+             "the other side does not answer in TLS: give it certificates, or connect without TLS. "
+             "If it has them, it is starting or stopping, or has too many connections")
+      .WithReason(ErrorReason::kNoTls);
 }
 
 TlsSession::TlsSession(const Tls& tls, End end, std::string* wire)

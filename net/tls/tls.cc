@@ -73,6 +73,25 @@ Result<TlsContext> ReadContext(const TlsFiles& paths, std::optional<std::time_t>
   return MakeTlsContext(files, begin);
 }
 
+// A server stays who it is. A host's groups may change, but not so that it serves none any more.
+Status CheckSuccessor(const std::optional<Certified>& before, const std::optional<Certified>& after,
+                      const std::vector<std::string>& groups, const std::string& path) {
+  if (!before || before->role != Certified::Role::kServer || after == before) return Status::Ok();
+  if (!after || before->host.empty() || before->host != after->host) {
+    return {ErrorCode::kInvalidArgument, path + " is not that of " + ShortText(*before) +
+                                             " any more; copy this server's own files there"};
+  }
+  const auto first_named_by = [&groups](const Certified& who) {
+    return std::ranges::find_if(groups,
+                                [&](const auto& group) { return detail::NamesGroup(who, group); });
+  };
+  const auto served = first_named_by(*before);
+  if (served == groups.end() || first_named_by(*after) != groups.end()) return Status::Ok();
+  return {ErrorCode::kInvalidArgument, path + " is that of " + ShortText(*after) +
+                                           ", and names none of this host's groups, such as " +
+                                           *served + "; issue it again"};
+}
+
 }  // namespace
 
 TlsFiles TlsFiles::In(const std::string& directory) {
@@ -91,6 +110,7 @@ struct Tls::State {
   std::optional<std::time_t> begin{};  // of the files, if they were refused as not valid yet
   TlsContext context{};
   std::uint64_t loads = 0;
+  Status reload{};
 };
 
 Result<std::shared_ptr<Tls>> Tls::Load(const TlsFiles& files) {
@@ -108,25 +128,33 @@ Result<std::shared_ptr<Tls>> Tls::Load(const TlsFiles& files) {
 Tls::Tls(std::shared_ptr<State> state) : state_(std::move(state)) {}
 Tls::~Tls() = default;
 
-Status Tls::Reload() {
+Status Tls::Reload() { return ReloadFor({}); }
+
+Status Tls::ReloadFor(const std::vector<std::string>& groups) {
   const std::lock_guard lock(state_->mutex);
   state_->stamps = StampsOf(state_->files);
   state_->begin.reset();
   Result<TlsContext> fresh = ReadContext(state_->files, &state_->begin);
-  if (!fresh) return fresh.error();
-  const std::optional<Certified>& before = state_->context.identity;
-  // A host's groups may change.
-  const bool is_same_host =
-      before && fresh->identity && !before->host.empty() && before->host == fresh->identity->host;
-  if (before && before->role == Certified::Role::kServer && fresh->identity != before &&
-      !is_same_host) {
-    return {ErrorCode::kInvalidArgument, state_->files.certificate + " is not that of " +
-                                             ShortText(*before) +
-                                             " any more; copy this server's own files there"};
-  }
+  const auto served =
+      state_->context.expiry > std::time(nullptr) ? groups : std::vector<std::string>();
+  state_->reload = fresh ? CheckSuccessor(state_->context.identity, fresh->identity, served,
+                                          state_->files.certificate)
+                         : fresh.error();
+  if (!state_->reload.ok()) return state_->reload;
   state_->context = *std::move(fresh);
   ++state_->loads;
   return Status::Ok();
+}
+
+Tls::Standing Tls::standing() const {
+  const std::lock_guard lock(state_->mutex);
+  const TlsContext& context = state_->context;
+  const std::optional<Certified>& who = context.identity;
+  return {
+      .left = std::chrono::seconds{std::min(context.expiry - std::time(nullptr), kCenturySeconds)},
+      .life = std::chrono::seconds{context.expiry - context.begin},
+      .names_group = !group_ || !who || who->groups.empty() || detail::NamesGroup(*who, *group_),
+      .reload = state_->reload};
 }
 
 bool Tls::HaveFilesChanged() const {
@@ -135,9 +163,7 @@ bool Tls::HaveFilesChanged() const {
   return has_begun || StampsOf(state_->files) != state_->stamps;
 }
 
-Duration Tls::TimeUntilExpiry() const {
-  return std::chrono::seconds{std::min(context().expiry - std::time(nullptr), kCenturySeconds)};
-}
+Duration Tls::TimeUntilExpiry() const { return standing().left; }
 
 std::optional<Certified> Tls::identity() const { return InGroup(context().identity); }
 

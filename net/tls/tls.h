@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "net/tls/certified.h"
 #include "paxos/result.h"
@@ -61,6 +62,16 @@ class Tls : public std::enable_shared_from_this<Tls> {
   [[nodiscard]] std::optional<Certified> identity() const;
 
   // ---- internal
+  // As Reload, but a host's certificate stays if the new one names none of the `groups` that it
+  // does.
+  Status ReloadFor(const std::vector<std::string>& groups);
+  struct Standing {
+    std::chrono::seconds left{};  // as TimeUntilExpiry
+    std::chrono::seconds life{};  // from its beginning to its expiry
+    bool names_group = true;      // that of ForGroup
+    Status reload{};              // how the last one has ended
+  };
+  [[nodiscard]] Standing standing() const;
   // The same files, reloaded together, for the connections of one group. There, a certificate for
   // many groups is one of `cluster` if it names `group`. Without a `group`, each such one is.
   [[nodiscard]] std::shared_ptr<Tls> ForGroup(std::optional<std::string> group,

@@ -60,6 +60,11 @@ void Channel::Flush() {
   if (is_backed_up_ && !stall_.is_set()) WatchForStall();
 }
 
+void Channel::Shrink() {
+  if (!is_open()) queue_.clear();
+  queue_.shrink_to_fit();
+}
+
 void Channel::WatchForStall() {
   const std::size_t unsent = handle_->unsent();
   if (unsent == 0) return;

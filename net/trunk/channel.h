@@ -39,6 +39,11 @@ class Channel final : public Stream,
   [[nodiscard]] const std::string& remote() const override { return other_.remote; }
   [[nodiscard]] bool is_encrypted() const override { return other_.is_encrypted; }
   [[nodiscard]] std::optional<Certified> certified() const override;
+  // These two are as in SocketStream.
+  [[nodiscard]] std::size_t held_bytes() const {
+    return queue_.capacity() + queued_bytes() - queue_.size();
+  }
+  void Shrink();
 
  private:
   void Read();

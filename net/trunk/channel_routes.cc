@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "net/streams/listening_socket.h"
+
 namespace paxos::net::detail {
 namespace {
 
@@ -38,10 +40,19 @@ void ChannelRoutes::Pass(ClusterId cluster, std::shared_ptr<ChannelHandle> chann
       route.tls == nullptr ||
       route.tls->InGroup(channel->other_side().certified).value_or(Certified{}).cluster == cluster;
   if (!route.take || !is_named) return channel->SetEnd(ChannelEnd::kDialDirectly);
-  if (!HasRoom(route)) return channel->SetEnd(ChannelEnd::kOverloaded);
+  if (!HasRoom(route)) {
+    CountTurnedAway();
+    return channel->SetEnd(ChannelEnd::kOverloaded);
+  }
   for (const Count& count : {open_, route.open}) channel->KeepUntilEnd(count);
   route.runtime->Post(
       [take = route.take, waiting = route.waiting, passed = std::move(channel)] { take(passed); });
+}
+
+bool ChannelRoutes::IsFull(ClusterId cluster) {
+  const paxos::detail::MutexLock lock(mutex_);
+  const auto found = routes_.find(cluster);
+  return found != routes_.end() && !HasRoom(found->second);
 }
 
 bool ChannelRoutes::HasRoom(const Route& route) const {

@@ -31,6 +31,7 @@ class ChannelRoutes {
   void Add(ClusterId cluster, Runtime& runtime, std::shared_ptr<const Tls> tls, OnChannel take);
   void Remove(ClusterId cluster);
   void Pass(ClusterId cluster, std::shared_ptr<ChannelHandle> channel);
+  [[nodiscard]] bool IsFull(ClusterId cluster);
   [[nodiscard]] StartingGroups& starting() { return starting_; }
 
  private:

@@ -6,8 +6,9 @@ namespace {
 Status StatusOfChannel(ChannelEnd end) {
   switch (end) {
     case ChannelEnd::kNoSuchGroup:
-      return {ErrorCode::kUnavailable,
-              "this host runs no such group: start the group there, or check its name"};
+      return Status(ErrorCode::kUnavailable,
+                    "this host runs no such group: start the group there, or check its name")
+          .WithReason(ErrorReason::kNoSuchGroup);
     case ChannelEnd::kOverloaded:
       return {ErrorCode::kOverloaded,
               "this host takes no more channels for the group: see HostOptions::clients_max"};
@@ -24,10 +25,14 @@ Status StatusOfChannel(ChannelEnd end) {
 
 using paxos::detail::MutexLock;
 
-Status NoTrunkThere() { return {ErrorCode::kUnavailable, "the group is not on a trunk there"}; }
+Status NoTrunkThere() {
+  return Status(ErrorCode::kUnavailable, "the group is not on a trunk there")
+      .WithReason(ErrorReason::kNoTrunk);
+}
 
 Status TrunkIsOutdated() {
-  return {ErrorCode::kUnavailable, "the certificates of the trunk have changed"};
+  return Status(ErrorCode::kUnavailable, "the certificates of the trunk have changed")
+      .WithReason(ErrorReason::kOutdatedTrunk);
 }
 
 std::optional<ChannelId> Trunk::Open(ClusterId cluster) {

@@ -72,8 +72,8 @@ void TrunkSocket::OnConnected(std::unique_ptr<Connection> connection, const Hell
 // reserves of its groups. With TLS, a host does so before the handshake.
 void TrunkSocket::OnDialFailed(DialFailure how, const Status& why) {
   const bool is_refused = how != DialFailure::kUnreachable ||
-                          why.message().ends_with(kNoSuchGroupWords) ||
-                          why.message().ends_with(NoTlsAnswer().message());
+                          why.reason() == ErrorReason::kNoSuchGroup ||
+                          why.reason() == ErrorReason::kNoTls;
   if (!is_refused && Now() < gives_up_at_)
     return dial_timer_.SetAfter(kBetweenRedials, [this] { BeginDial(); });
   events_.OnEnd(*this, is_refused ? NoTrunkThere() : why);

@@ -29,7 +29,8 @@ Result<std::shared_ptr<Trunks>> Trunks::Start(boost::asio::io_context& io, const
                                  .connection = trunks->MakeConnectionOptions(),
                                  .tls = trunks->tls_,
                                  .admits_plain_from_loopback = false,
-                                 .shared_port = options.port};
+                                 .shared_port = options.port,
+                                 .is_for_clients = options.use == Use::kClients};
     auto listener =
         Listener::Open(trunks->loop_.runtime(), listen, GreetingOfTrunk(Role::kPeer), *trunks);
     if (!listener) return listener.error();

@@ -52,6 +52,7 @@ void Multiplexer::Close(ChannelId id, ChannelEnd why) {
   channel.our_end = why;
   std::string().swap(channel.in);
   channel.out.resize(channel.sent + std::min(channel.unsent(), channel.credit));
+  channel.out.shrink_to_fit();
   LineUp(brief_, id, channel);
 }
 

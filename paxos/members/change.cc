@@ -20,13 +20,7 @@ std::string ShortText(ChangeState state) {
 
 ErrorReason ReasonOf(const ChangeAnswer& answer) {
   if (answer.state != ChangeState::kRefused) return ErrorReason::kUnspecified;
-  const auto says = [&](const char* words) { return answer.text.find(words) != std::string::npos; };
-  if (says(detail::kEarlierChangeWords)) return ErrorReason::kEarlierChange;
-  if (says(detail::kOldMembersWords)) return ErrorReason::kOldServers;
-  const bool lacks_member = says(detail::kQuorumLostWords) || says(detail::kMemberDownWords) ||
-                            says(detail::kNoSuccessorWords) || says(detail::kNoVoterWords) ||
-                            says(detail::kHandOverFailedWords);
-  return lacks_member ? ErrorReason::kMembersNotReady : ErrorReason::kUnspecified;
+  return detail::ReasonOr(answer.reason, detail::Said::kChange, answer.text);
 }
 
 }  // namespace paxos

@@ -8,11 +8,13 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
 #include "paxos/levels.h"
 #include "paxos/members/configuration.h"
+#include "paxos/reasons.h"
 #include "paxos/result.h"
 #include "paxos/time.h"
 
@@ -63,8 +65,11 @@ std::string ShortText(ChangeState state);
 struct ChangeAnswer {
   static constexpr const char* kName = "ChangeAnswer";
   ChangeState state = ChangeState::kNotLeader;
-  std::string text{};  // for people: what is true, what is waited for, or why not
-  friend bool operator==(const ChangeAnswer&, const ChangeAnswer&) = default;
+  std::string text{};                   // for people: what is true, what is waited for, or why not
+  std::optional<ErrorReason> reason{};  // read it with ReasonOf; an older server states none
+  friend bool operator==(const ChangeAnswer& a, const ChangeAnswer& b) {
+    return a.state == b.state && a.text == b.text;
+  }
 };
 
 // Why a request was refused, if that can pass by itself: kEarlierChange, kOldServers or
@@ -73,8 +78,11 @@ ErrorReason ReasonOf(const ChangeAnswer& answer);
 
 namespace detail {
 
-// The wire has only a refusal's text, so these words in it stand for its reason. Released servers
-// send them, and released clients look for them.
+inline ChangeAnswer RefuseChange(std::string text, ErrorReason reason = {}) {
+  return {ChangeState::kRefused, std::move(text), reason};
+}
+
+// Released clients take a refusal's reason from these words in its text (reasons.h).
 inline constexpr const char* kEarlierChangeWords = "an earlier change is under way";
 inline constexpr const char* kOldMembersWords = "run this version together";
 inline constexpr const char* kQuorumLostWords = "would lose its quorum";
@@ -119,7 +127,11 @@ struct MembersStatus {
 PAXOS_SERIALIZE(AddMember, member);
 PAXOS_SERIALIZE(RemoveMember, node);
 PAXOS_SERIALIZE(UpdateMember, node, peer_address, client_address, priority);
-PAXOS_SERIALIZE(ChangeAnswer, state, text);
+template <class Archive>
+void serialize(Archive& ar, ChangeAnswer& answer, unsigned version) {
+  ar& Named("state", answer.state) & Named("text", answer.text);
+  detail::SerializeReason(ar, answer, version);
+}
 PAXOS_SERIALIZE(MemberHealth, chosen, silent_for, is_ready);
 PAXOS_SERIALIZE(MemberStatus, member, health, levels);
 PAXOS_SERIALIZE(MembersStatus, node, leader, chosen, levels, version, is_in_force, members, alpha,

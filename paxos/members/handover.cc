@@ -56,17 +56,20 @@ std::optional<ChangeAnswer> Handover::Answer(const ReplicaView& view, NodeId to)
 
 std::optional<ChangeAnswer> Succession::Objection(const ReplicaView& view,
                                                   const Followers& followers, NodeId to) const {
-  const auto refuse = [](std::string why) {
-    return ChangeAnswer{ChangeState::kRefused, std::move(why)};
+  const auto refuse = [](std::string why, ErrorReason reason = {}) {
+    return detail::RefuseChange(std::move(why), reason);
   };
   if (view.level() < kMembersLevel)  // [U1]
-    return refuse(std::string("a leader can hand over once all members have ") +
-                  detail::kOldMembersWords);
+    return refuse(
+        std::string("a leader can hand over once all members have ") + detail::kOldMembersWords,
+        ErrorReason::kOldServers);
   if (view.now < next_handover_)
     return refuse(std::string(detail::kHandOverFailedWords) +
-                  ": see whether the other voters' disks work, and ask again in a few seconds");
+                      ": see whether the other voters' disks work, and ask again in a few seconds",
+                  ErrorReason::kMembersNotReady);
   const auto not_ready = [&](const std::string& why) {
-    return view.HasHeardAll() ? refuse(why) : ChangeAnswer{ChangeState::kUnderWay, why};
+    return view.HasHeardAll() ? refuse(why, ErrorReason::kMembersNotReady)
+                              : ChangeAnswer{ChangeState::kUnderWay, why};
   };
   if (to == NodeId{}) {
     if (BestSuccessor(view, followers)) return std::nullopt;
@@ -78,7 +81,7 @@ std::optional<ChangeAnswer> Succession::Objection(const ReplicaView& view,
   const MemberInfo* successor = members.Find(to);
   if (successor == nullptr) return refuse("node " + ShortText(to) + " is no member");
   if (successor->role != MemberRole::kVoter)
-    return refuse(TitleOf(*successor) + " " + detail::kNoVoterWords);
+    return refuse(TitleOf(*successor) + " " + detail::kNoVoterWords, ErrorReason::kMembersNotReady);
   if (!CouldLead(view, followers, to))
     return not_ready(TitleOf(*successor) + " " + detail::kMemberDownWords);
   for (const MemberInfo& other : members.members) {

@@ -11,7 +11,9 @@ namespace {
 
 Plan Achieved(std::string text) { return {{ChangeState::kDone, std::move(text)}}; }
 Plan UnderWay(std::string text) { return {{ChangeState::kUnderWay, std::move(text)}}; }
-Plan Decline(std::string text) { return {{ChangeState::kRefused, std::move(text)}}; }
+Plan Decline(std::string text, ErrorReason reason = {}) {
+  return {detail::RefuseChange(std::move(text), reason)};
+}
 
 Plan ProposeNext(Configuration next, std::string text) {
   ++next.version;
@@ -40,7 +42,8 @@ std::optional<std::string> WaitsFor(const Situation& now) {
 Plan RefuseAsBusy(const Situation& now) {
   const bool can_be_undone = now.latest.FindAny(MemberRole::kLearner) != nullptr;
   return Decline(detail::kEarlierChangeWords + std::string(": ") + WaitsFor(now).value_or("") +
-                 (can_be_undone ? ". Wait for it, or remove that learner" : ". Wait for it"));
+                     (can_be_undone ? ". Wait for it, or remove that learner" : ". Wait for it"),
+                 ErrorReason::kEarlierChange);
 }
 
 // Why `member` cannot have this name and these addresses. The log may have outdated addresses of
@@ -102,9 +105,11 @@ Plan PlanPromotion(MemberInfo replica, NodeId replaces, const Situation& now) {
   if (auto next = Promote(replica, now))
     return {{ChangeState::kUnderWay, title + " is being promoted"}, std::move(next)};
   if (!now.has_heard_all) return UnderWay("the leader waits to hear from the other members");
-  if (!now.is_ready(replica.node)) return Decline(title + " " + detail::kMemberDownWords);
+  if (!now.is_ready(replica.node))
+    return Decline(title + " " + detail::kMemberDownWords, ErrorReason::kMembersNotReady);
   return Decline("with " + title + " as a voter the cluster " + detail::kQuorumLostWords +
-                 ". Down or behind: " + NotReady(now.latest, now));
+                     ". Down or behind: " + NotReady(now.latest, now),
+                 ErrorReason::kMembersNotReady);
 }
 
 Plan FollowReadReplica(const MemberInfo& wanted, const MemberInfo& listed, const Situation& now) {
@@ -174,8 +179,9 @@ Plan PlanRemovalOfVoter(const MemberInfo& voter, const Situation& now) {
     return ProposeNext(std::move(next), TitleOf(voter) + " is leaving");
   if (!now.has_heard_all) return UnderWay("the leader waits to hear from the other voters");
   return Decline("without " + TitleOf(voter) + " the cluster " + detail::kQuorumLostWords +
-                 ". Down or behind: " + NotReady(next, now) +
-                 ". Bring that back, or remove or replace it first");
+                     ". Down or behind: " + NotReady(next, now) +
+                     ". Bring that back, or remove or replace it first",
+                 ErrorReason::kMembersNotReady);
 }
 
 Plan PlanFor(const RemoveMember& remove, const Situation& now) {

@@ -33,9 +33,9 @@ bool KnowsNewestMembers(const ReplicaView& view) {
 Reconfiguration::Progress RaiseForChange(const ReplicaView& view, Situation situation,
                                          const MemberChange& change) {
   if (view.options.levels.core < kMembersLevel) {
-    return {{ChangeState::kRefused,
-             "members are fixed in this program: set levels.core to kCoreLevel, and use a storage "
-             "that keeps snapshots"}};
+    return {RefuseChange(
+        "members are fixed in this program: set levels.core to kCoreLevel, and use a storage "
+        "that keeps snapshots")};
   }
   const auto is_upgraded = [&](NodeId node) {
     return view.upgrade.LevelsOf(node).core >= kMembersLevel;
@@ -48,11 +48,11 @@ Reconfiguration::Progress RaiseForChange(const ReplicaView& view, Situation situ
     if (is_upgraded(member.node)) {
       upgraded.push_back(member.node);
     } else if (!is_rescue || (member.node != goes && view.upgrade.ToldBy(member.node))) {
-      return {{ChangeState::kRefused,
-               TitleOf(member) +
-                   " is down or runs an older version: members can change once all "
-                   "that stay have " +
-                   detail::kOldMembersWords}};
+      return {RefuseChange(TitleOf(member) +
+                               " is down or runs an older version: members can change once all "
+                               "that stay have " +
+                               kOldMembersWords,
+                           ErrorReason::kOldServers)};
     }
   }
   situation.is_ready = is_upgraded;
@@ -66,11 +66,11 @@ Reconfiguration::Progress RaiseForChange(const ReplicaView& view, Situation situ
 ChangeAnswer AwaitReadReplicaLevel(const ReplicaView& view) {
   for (const MemberInfo& member : view.KnownMembers().members) {
     if (view.upgrade.LevelsOf(member.node).core >= kReadReplicaLevel) continue;
-    return {
-        ChangeState::kRefused,
+    return RefuseChange(
         TitleOf(member) +
             " is down or runs an older version: a read replica can join once all members have " +
-            kOldMembersWords};
+            kOldMembersWords,
+        ErrorReason::kOldServers);
   }
   return {ChangeState::kUnderWay, "the log is being raised to the level of read replicas"};
 }
@@ -84,7 +84,7 @@ Reconfiguration::Progress Reconfiguration::Ask(const ReplicaView& view, const Fo
     return {AwaitReadReplicaLevel(view)};
   if (view.level() < kMembersLevel) return RaiseForChange(view, Survey(view, followers), change);
   if (failure_ && failure_->request == change && view.now < failure_->until)
-    return {{ChangeState::kRefused, failure_->text}};
+    return {RefuseChange(failure_->text, ErrorReason::kMembersNotReady)};
   // A promotion that waits for the learner's disk must not keep that learner from being removed.
   const MemberInfo* learner = view.configurations().newest().FindAny(MemberRole::kLearner);
   if (proof_ && learner != nullptr && WhoGoes(change) == learner->node) *this = {};

@@ -516,16 +516,17 @@ void SessionClient::On(Instant now, CallId id, const Refused& refused) {
   link_.OnProgress();
   const bool was_opening = opening_ == id;
   if (keep_alives_.call() == id) keep_alives_.OnRefused(now + options_.backoff_max);
-  if (renewal_ == id)
-    ensures_.EndAll(CallError{CallFailure::kRefused, refused.why}, calls_.ended());
+  const CallError error{CallFailure::kRefused, refused.why, ReasonOf(refused)};
+  if (renewal_ == id) ensures_.EndAll(error, calls_.ended());
   const ClientCall& call = *calls_.Find(id);
   const bool was_executed =
-      !service_.executed_refusal.empty() && refused.why.starts_with(service_.executed_refusal);
+      error.reason == ErrorReason::kReplyTooLarge ||
+      (!service_.executed_refusal.empty() && refused.why.starts_with(service_.executed_refusal));
   if (call.MayWait() && call.sendings > 1 && !was_executed)
-    return calls_.CancelRefused(id, refused.why);
+    return calls_.CancelRefused(id, refused);
   if (const auto* cancel = std::get_if<CancelCall>(&call.body))
     calls_.OnCancelRefused(cancel->target, refused.why);
-  calls_.Complete(id, CallError{CallFailure::kRefused, refused.why});
+  calls_.Complete(id, error);
   if (!was_opening) return;
   opening_.reset();
   EndSessionCalls(CallFailure::kNoSession, "no session could be opened: " + refused.why);

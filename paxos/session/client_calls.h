@@ -56,6 +56,7 @@ struct ClientCall {
   LinkId refused_on{};                   // by a server that had no room for it
   // What a server has said, while a cancel makes sure that no other sending takes effect.
   std::optional<std::string> refusal{};
+  ErrorReason refusal_reason{};
 
   // For another command, which answers it.
   [[nodiscard]] bool MayWait() const { return std::holds_alternative<SessionCall>(body); }

@@ -13,6 +13,7 @@
 #include <variant>
 
 #include "paxos/codec/archive.h"
+#include "paxos/reasons.h"
 #include "paxos/session/command.h"
 #include "paxos/types.h"
 
@@ -89,8 +90,12 @@ inline std::string ShortText(RetryReason reason) { return Name(reason); }
 struct Refused {
   static constexpr const char* kName = "Refused";
   std::string why{};
-  friend bool operator==(const Refused&, const Refused&) = default;
+  std::optional<ErrorReason> reason{};  // read it with ReasonOf; an older server states none
+  friend bool operator==(const Refused& a, const Refused& b) { return a.why == b.why; }
 };
+inline ErrorReason ReasonOf(const Refused& refused) {
+  return detail::ReasonOr(refused.reason, detail::Said::kRefusal, refused.why);
+}
 
 // The answer to a Question. The client only hands it on: who has it in another form leaves it
 // empty.
@@ -126,7 +131,11 @@ PAXOS_SERIALIZE(SessionRequest, id, body);
 PAXOS_SERIALIZE(CommandResult, result, index);
 PAXOS_SERIALIZE(CallWaits);
 PAXOS_SERIALIZE(NotLeader, leader, address);
-PAXOS_SERIALIZE(Refused, why);
+template <class Archive>
+void serialize(Archive& ar, Refused& refused, unsigned version) {
+  ar& Named("why", refused.why);
+  detail::SerializeReason(ar, refused, version);
+}
 PAXOS_SERIALIZE(QuestionAnswered, payload);
 PAXOS_SERIALIZE(SessionResponse, id, answer);
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "paxos/result.h"
+#include "paxos/verdict.h"
 #include "sim/judges/history.h"
 #include "sim/real/world.h"
 
@@ -22,6 +23,15 @@ struct Command {
   std::function<Status()> run{};
   // Otherwise it is repeated until it succeeds, which it must once the faults have ended.
   bool may_fail = false;
+};
+
+// A client's connection to one server.
+struct Visit {
+  std::function<Result<ServerVerdict>()> ask{};
+  ClusterId cluster{};
+  // The folders of the server's certificate and of its authority. Empty without TLS.
+  std::string certificate{};
+  std::string authority{};
 };
 
 class Deployment {
@@ -45,8 +55,10 @@ class Deployment {
   virtual Status Found() const { return Status::Ok(); }
   // Asks each group until World::is_closing.
   virtual Status RunClient(std::size_t client) const = 0;
-  // Ok if every voter of every group is ready.
+  // Ok if every voter of every group is ready, and warns of nothing.
   virtual Status CheckReady() const = 0;
+  // A new client, which that server has answered.
+  virtual Result<Visit> VisitServer(const Server& server) const = 0;
   // The runbook's steps for a damaged server that does not get ready.
   virtual Status Repair(Server& server) const {
     if (!server.was_replaced) server.wants_new_disk = true;

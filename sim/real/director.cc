@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "sim/real/damage.h"
+#include "sim/real/verdict_judge.h"
 
 namespace paxos::sim::real {
 namespace {
@@ -199,6 +200,8 @@ void Director::Close() {
   Await([&] { return std::ranges::all_of(world_.clients, has_ended); },
         [] { return "a client has not ended"; });
   operator_.Add({"verify", [this] { return deployment_.Verify(); }});
+  operator_.Add({"bar a server", [this] { return JudgeVerdict(world_, deployment_); }});
+  operator_.Add({"status --all-ready", [this] { return deployment_.CheckReady(); }});
   AwaitOperator();
   if (world_.violation) return;
   for (Server& server : world_.servers) {

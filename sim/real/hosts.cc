@@ -7,6 +7,7 @@
 #include "sim/real/machine_deployment.h"
 #include "sim/real/os/memory.h"
 #include "sim/real/supervisor.h"
+#include "sim/real/verdict_judge.h"
 
 namespace paxos::sim::real {
 namespace {
@@ -107,7 +108,7 @@ class Hosts final : public MachineDeployment {
         .client_listen = "0.0.0.0:7201",
         .log = LogToTrace,
         .groups_max = 8,
-        .clients_max = 256,
+        .clients_max = world_.has_small_ports ? kClientsOfASmallPort : 256,
         .write_buffers_bytes = 1,
         .free_bytes_min = 1 << 20,
         .loop_threads = random.Between(1, 3),

@@ -8,6 +8,7 @@
 
 #include "net/service/admin.h"
 #include "net/service/certificates.h"
+#include "net/service/names.h"
 #include "sim/audit/mistakes.h"
 #include "sim/machine/folders.h"
 #include "sim/real/client_pace.h"
@@ -197,7 +198,8 @@ Status MachineDeployment::CheckReady(const service::Survey& survey) const {
   for (const service::HostInfo& host : survey.hosts) {
     if (!host.trouble.ok()) return host.trouble.Annotate(host.address);
     for (const service::ReplicaInfo& replica : host.replicas) {
-      if (replica.verdict.state == ServerState::kServing) continue;
+      if (replica.verdict.state == ServerState::kServing && replica.verdict.reason.empty())
+        continue;
       return {ErrorCode::kUnavailable,
               replica.group + " on " + host.self.name + " is " + Describe(replica.verdict)};
     }
@@ -209,6 +211,30 @@ Status MachineDeployment::CheckReady(const service::Survey& survey) const {
       return {ErrorCode::kUnavailable, NameOf(i) + " does not have three ready voters"};
   }
   return Status::Ok();
+}
+
+Result<Visit> MachineDeployment::VisitServer(const Server& server) const {
+  service::ClientOptions options = OptionsOfUser("user");
+  options.servers = server.ClientAddress();
+  options.timeout = seconds{3};
+  Status refusal;
+  for (std::size_t group = 0; group < groups(); ++group) {
+    options.cluster = NameOf(group);
+    auto made = service::Client::Make(options);
+    if (!made) return made.error();
+    const auto ask = [client = std::shared_ptr(*std::move(made)),
+                      &server]() -> Result<ServerVerdict> {
+      const Result<NodeStatus> status = client->AskForStatus().get();
+      if (!status) return status.error();
+      if (status->health.name == server.name()) return status->verdict;
+      return Status(ErrorCode::kUnavailable, "the client has gone to " + status->health.name);
+    };
+    refusal = StatusOf(ask());
+    if (refusal.ok())
+      return Visit{ask, service::ClusterIdOf(NameOf(group)), FolderOfCertificate(HolderOf(server)),
+                   FolderOfCertificate("ca")};
+  }
+  return refusal;
 }
 
 Status MachineDeployment::Verify() const {

@@ -29,6 +29,7 @@ class MachineDeployment : public Deployment {
   [[nodiscard]] std::size_t groups() const final { return judges_.size(); }
   std::vector<Command> CommandsOf(const Fault& fault) override;
   Status CheckReady() const final;
+  Result<Visit> VisitServer(const Server& server) const final;
   Status Verify() const final;
   void Judge() const final;
 
@@ -37,6 +38,7 @@ class MachineDeployment : public Deployment {
 
   static void LogToTrace(service::Severity severity, const std::string& line);
   static std::string NameOf(std::size_t group) { return "g" + std::to_string(group); }
+  [[nodiscard]] virtual std::string HolderOf(const Server& server) const { return server.name(); }
   // Empty without TLS.
   [[nodiscard]] std::string FolderOfCertificate(const std::string& holder) const;
   [[nodiscard]] std::unique_ptr<ServiceMachine> MakeMachine(std::size_t group) const;

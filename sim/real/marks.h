@@ -24,9 +24,12 @@ enum class RealMark : std::uint8_t {
   kOperatorInterrupted,
   kGroupShrunk,
   kHiddenFromClients,
+  kPortFull,
+  kExpiredCertificate,
+  kUselessCertificate,
 };
 
-inline constexpr std::array<NamedMark<RealMark>, 15> kRealMarks = {{
+inline constexpr std::array<NamedMark<RealMark>, 18> kRealMarks = {{
     {RealMark::kTornWrite, {"torn-write", "a power loss tore a write"}},
     {RealMark::kCrashAtDiskCall, {"crash-at-disk-call", "a server crashed between two disk calls"}},
     {RealMark::kCrashAtStart, {"crash-at-start", "a server crashed amid its first messages"}},
@@ -42,6 +45,9 @@ inline constexpr std::array<NamedMark<RealMark>, 15> kRealMarks = {{
     {RealMark::kOperatorInterrupted, {"operator-interrupted", "an operator's command was killed"}},
     {RealMark::kGroupShrunk, {"group-shrunk", "the operator removed a voter"}},
     {RealMark::kHiddenFromClients, {"hidden-from-clients", "clients reached only some servers"}},
+    {RealMark::kPortFull, {"port-full", "a crowd filled a port for clients"}},
+    {RealMark::kExpiredCertificate, {"expired-certificate", "a server's certificate expired"}},
+    {RealMark::kUselessCertificate, {"useless-certificate", "a renewal named the wrong groups"}},
 }};
 static_assert(IsInOrder(kRealMarks));
 

@@ -1,4 +1,6 @@
 // Three lone services, as a program with a `Service` runs them.
+#include <sys/resource.h>
+
 #include <filesystem>
 #include <thread>
 
@@ -6,6 +8,7 @@
 #include "net/service/service.h"
 #include "sim/real/machine_deployment.h"
 #include "sim/real/supervisor.h"
+#include "sim/real/verdict_judge.h"
 
 namespace paxos::sim::real {
 namespace {
@@ -28,6 +31,9 @@ class Services final : public MachineDeployment {
   }
 
   [[nodiscard]] int Serve(Server& server) const override {
+    // A server keeps up to three quarters of them for itself.
+    const rlimit few{4 * kClientsOfASmallPort, 4 * kClientsOfASmallPort};
+    if (world_.has_small_ports) ::setrlimit(RLIMIT_NOFILE, &few);
     std::atomic<bool> has_ended = false;
     service::ServiceOptions options = OptionsOf(server);
     options.on_end = [&has_ended](const Status& /*why*/) { has_ended = true; };
@@ -66,7 +72,7 @@ class Services final : public MachineDeployment {
   }
 
   // A new disk is a new node, and needs a new certificate.
-  static std::string HolderOf(const Server& server) {
+  [[nodiscard]] std::string HolderOf(const Server& server) const override {
     return server.name() + (server.new_disks > 0 ? std::to_string(server.new_disks) : "");
   }
 

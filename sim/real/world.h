@@ -107,6 +107,7 @@ struct World {
   [[nodiscard]] std::string Endpoints() const;
 
   const Plan plan;
+  const bool has_small_ports = plan.chance.Of(Subject::kSwarm, 104).Chance(1, 8);  // for clients
   std::deque<Server> servers;
   std::deque<ClientUnit> clients;
   std::vector<Group> groups;

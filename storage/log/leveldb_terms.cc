@@ -23,11 +23,16 @@ Status FromLevelDb(const leveldb::Status& status) {
   if (status.ok()) return Status::Ok();
   const bool is_damage = status.IsCorruption() || status.IsNotFound();
   const Status failure(is_damage ? ErrorCode::kDamaged : ErrorCode::kIo, status.ToString());
-  // Of an errno, LevelDB keeps only the system's words for it.
-  const auto says = [&](int error) {
-    return failure.message().find(std::generic_category().message(error)) != std::string::npos;
-  };
-  return says(ENOSPC) || says(EDQUOT) ? failure.WithReason(ErrorReason::kDiskFull) : failure;
+  const bool is_full = detail::QuotesErrno(failure, ENOSPC) || detail::QuotesErrno(failure, EDQUOT);
+  return is_full ? failure.WithReason(ErrorReason::kDiskFull) : failure;
+}
+
+bool detail::QuotesErrno(const Status& failure, int error) {
+  return failure.message().find(std::generic_category().message(error)) != std::string::npos;
+}
+
+bool detail::QuotesPath(const Status& failure, std::string_view path) {
+  return failure.message().find(path) != std::string::npos;
 }
 
 leveldb::ReadOptions CarefulReads() {

@@ -136,7 +136,7 @@ Status WriteNewDatabase(const Mending& mending, const std::string& work, FileSys
 
 bool IsDamage(const Status& status) {
   if (status.code() != ErrorCode::kIo) return status.code() == ErrorCode::kDamaged;
-  return status.message().find(std::generic_category().message(EIO)) != std::string::npos;
+  return QuotesErrno(status, EIO);
 }
 
 bool IsLoss(const Status& status) {

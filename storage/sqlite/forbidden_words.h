@@ -92,6 +92,10 @@ inline bool BlamesTheTables(std::string_view error) {
                           "no such column", "no such index", "no such view", "no such trigger"});
 }
 
+inline bool BlamesTheProbe(std::string_view error) {
+  return HasAnyOf(error, {"syntax error", "function: quorate_x", "sequence: quorate_x"});
+}
+
 inline bool MissesCounterTable(std::string_view error) {
   return error.starts_with("no such table: ") && WordsOfSql(error).ends_with(" sqlite_sequence ");
 }

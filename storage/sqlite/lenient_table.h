@@ -149,9 +149,7 @@ class LenientTable {
     probe.replace(PlaceOf(word), word.text.size(),
                   word.text[0] == '\'' ? "'quorate_x'" : "[quorate_x]");
     SqliteConnection scratch;
-    return !scratch.Run(probe) &&
-           !HasAnyOf(sqlite3_errmsg(scratch.handle()),
-                     {"syntax error", "function: quorate_x", "sequence: quorate_x"});
+    return !scratch.Run(probe) && !BlamesTheProbe(sqlite3_errmsg(scratch.handle()));
   }
 
   [[nodiscard]] std::size_t PlaceOf(const SqlToken& token) const {

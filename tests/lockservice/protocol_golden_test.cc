@@ -156,6 +156,24 @@ TEST(ProtocolGoldenTest, StatusWithAVerdict) {
   golden::ExpectBytesPinned("lockservice", "Status.level10", Describe(verdict), bytes);
 }
 
+// The status has only two fields, so that later ones do not change the bytes.
+TEST(ProtocolGoldenTest, ReasonsAndFields) {
+  const auto expect_pinned = [](const std::string& name, const ResponseBody& body) {
+    std::string bytes;
+    paxos::BinaryWriter(&bytes, VersionFor(kReasonsClientLevel)).Write(body);
+    golden::ExpectBytesPinned("lockservice", name + ".level11", name, bytes);
+  };
+  expect_pinned("Refused", Refused{"no", paxos::ErrorReason::kForbidden});
+  expect_pinned("Change", ChangeResult{paxos::detail::RefuseChange(
+                              "no", paxos::ErrorReason::kEarlierChange)});
+  paxos::NodeStatus whole = paxos::detail::DecodeFields("");
+  for (const char* name : {"log_bytes", "causes"}) whole.unknown.erase(name);
+  whole.log_bytes = 300;
+  whole.verdict =
+      paxos::detail::VerdictFor(paxos::ServerState::kForked, paxos::VerdictCause::kFork, "why");
+  expect_pinned("Status", StatusResult{.verdict = whole.verdict, .whole = whole});
+}
+
 TEST(ProtocolGoldenTest, Backups) {
   const paxos::LogPosition position{paxos::Ballot{5, paxos::NodeId(1)},
                                     paxos::LogTime(milliseconds(1500)),

@@ -722,11 +722,15 @@ TEST_F(NodeTest, ItsStatusSaysWhomItLacksForALeader) {
             "there is no leader, and it reaches no majority. Start these, or check their "
             "addresses: node 2, node 3");
   node_->OnPeerLevels(n2, {});
+  EXPECT_EQ(node_->status().health.no_progress,
+            "there is no leader: an election is under way, or the leader is one that this server "
+            "does not reach: node 3");
+  EXPECT_EQ(node_->status().health.peers,
+            (std::vector<PeerStatus>{{.node = n2, .is_connected = true}, {.node = n3}}));
+  node_->OnPeerLevels(n3, {});
   EXPECT_EQ(node_->status().health.no_progress, "there is no leader: an election is under way");
   Receive(n2, Heartbeat{B(1, 2), 1, {}, {}});
   EXPECT_EQ(node_->status().health.no_progress, "");
-  EXPECT_EQ(node_->status().health.peers,
-            (std::vector<PeerStatus>{{.node = n2, .is_connected = true}, {.node = n3}}));
 }
 
 TEST_F(NodeTest, ALeadersStatusSaysHowFarEachPeerIsBehind) {

@@ -77,7 +77,7 @@ Status MembersLink::OnFrame(const paxos::Frame& frame) {
   if (refused == nullptr) {
     answer_ = std::move(response->body);
   } else {
-    failure_ = detail::ReadRefusal(refused->why);
+    failure_ = detail::ReadRefusal(*refused);
   }
   return Status::Ok();
 }

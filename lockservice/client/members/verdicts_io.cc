@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "lockservice/client/members/link_io.h"
-#include "paxos/compare/comparison.h"
 
 namespace lockservice::detail {
 namespace {
@@ -50,7 +49,7 @@ paxos::Status CheckHasNoFork(const MembersCall& call, MembersResult cluster) {
     for (const paxos::MemberStatus& each : cluster.members.members) {
       const auto found = heard.find(each.member.node);
       if (found == heard.end() || !found->second) continue;
-      if (found->second->next_step.find(paxos::detail::kRepairOfFork) != std::string::npos)
+      if (found->second->Has(paxos::VerdictCause::kFork))
         return {paxos::ErrorCode::kConflict, paxos::detail::ReasonAndStep(*found->second)};
     }
     if (heard.contains(cluster.members.node)) return paxos::Status::Ok();

@@ -263,8 +263,7 @@ paxos::Status ClusterGateway::CheckReady() const {
     return {ErrorCode::kUnavailable, "this server knows no leader; nothing was done"};
   if (is_cut_off_)
     return {ErrorCode::kUnavailable, "this server is cut off from the majority; nothing was done"};
-  if (!has_leases()) return {ErrorCode::kUnavailable, std::string(kNotUpgraded)};
-  return paxos::Status::Ok();
+  return server_.CheckHasLeases();
 }
 
 Budget& ClusterGateway::BudgetOf(Kind kind) {

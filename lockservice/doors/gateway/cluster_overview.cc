@@ -38,9 +38,9 @@ ServerFacts ClusterOverview::facts() const {
                     .has_rewrites = replica.learner().position().levels.machine >= kRenewalsLevel,
                     .member_role = self != nullptr ? std::optional(self->role) : std::nullopt,
                     .leader_changes = gateway_.leader_changes()};
-  facts.read_lease = server_.node().status().read_lease;
-  facts.damage = server_.node().damage();
-  facts.comparison = server_.node().replica().comparison();
+  facts.read_lease = facts.status.whole->read_lease;
+  facts.damage = facts.status.whole->damage;
+  facts.comparison = facts.status.whole->comparison;
   if (options_.certificate_left) facts.certificate_left = options_.certificate_left();
   if (options_.has_current_rules) facts.has_current_rules = options_.has_current_rules();
   return facts;

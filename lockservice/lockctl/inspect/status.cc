@@ -109,6 +109,7 @@ class Probe final : private ClientEvents {
     AddText(object, "leader_address", s->leader_address);
     if (s->verdict) object["verdict"] = VerdictToJson(*s->verdict);
     if (!s->has_details) return object;
+    if (s->whole) object["fields"] = paxos::cli::FieldsToJson(*s->whole);
     object["promised_round"] = s->promised.round;
     object["chosen_prefix"] = s->chosen_prefix.value();
     object["applied"] = s->applied.value();
@@ -147,7 +148,17 @@ class Probe final : private ClientEvents {
 
 using Probes = std::vector<std::unique_ptr<Probe>>;
 
-void Print(const Settings& settings, const Probes& probes) {
+void PrintFields(const Probes& probes) {
+  for (const auto& probe : probes) {
+    const StatusResult* status = probe->status();
+    if (status == nullptr) continue;
+    std::printf(
+        "\n# %s\n%s", Printable(status->name).c_str(),
+        status->whole ? StatusToText(*status->whole).c_str() : "it does not tell its fields\n");
+  }
+}
+
+void Print(const Settings& settings, const Probes& probes, bool is_long) {
   if (settings.format == OutputFormat::kJson) {
     json::array servers;
     for (const auto& probe : probes) servers.push_back(probe->ToJson());
@@ -158,6 +169,7 @@ void Print(const Settings& settings, const Probes& probes) {
                                                  "VERDICT"}};
   for (const auto& probe : probes) rows.push_back(probe->Row());
   std::fputs(Table(rows).c_str(), stdout);
+  if (is_long) PrintFields(probes);
   for (const auto& probe : probes) {
     const StatusResult* status = probe->status();
     if (status != nullptr && status->verdict) SayVerdict(status->name, *status->verdict);
@@ -217,7 +229,7 @@ int JudgeStatus(std::span<const std::unique_ptr<Probe>> probes) {
   return 0;
 }
 
-int ShowStatus(const Settings& settings, StatusScope scope) {
+int ShowStatus(const Settings& settings, StatusScope scope, bool is_long) {
   paxos::net::Runtime runtime;
   Probes probes;
   for (const std::string& endpoint : settings.endpoints)
@@ -225,7 +237,7 @@ int ShowStatus(const Settings& settings, StatusScope scope) {
   AwaitProbes(runtime, probes);
   if (const std::optional<MembersResult> cluster = MembersToShow(settings, probes, scope))
     ProbeOtherMembers(runtime, settings.identity, *cluster, probes);
-  Print(settings, probes);
+  Print(settings, probes, is_long);
   return JudgeStatus(std::span(probes).first(settings.endpoints.size()));
 }
 
@@ -238,7 +250,12 @@ Command StatusCommand() {
                             [scope] { *scope = StatusScope::kMembers; });
   command.options().AddFlag("--no-members", "Ask and show only the endpoints",
                             [scope] { *scope = StatusScope::kEndpoints; });
-  command.Does([scope](const Settings& settings) { return ShowStatus(settings, *scope); });
+  const auto is_long = std::make_shared<bool>(false);
+  command.options().AddFlag("--long", "Also show all fields of each server's status",
+                            [is_long] { *is_long = true; });
+  command.Does([scope, is_long](const Settings& settings) {
+    return ShowStatus(settings, *scope, *is_long);
+  });
   return command;
 }
 

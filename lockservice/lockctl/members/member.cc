@@ -52,7 +52,7 @@ int ListMembers(const Settings& settings) {
   WarnOfEvenVoters(listing);
   const detail::MemberVerdicts verdicts = detail::AskVerdicts(MembersCallFor(settings), *result);
   PrintOutcome(settings, MembersToJson(*result, verdicts),
-               MembersTable(*result, verdicts) + MembersSummary(listing));
+               MembersTable(*result, verdicts) + MembersSummary(listing, verdicts));
   for (const auto& [node, verdict] : verdicts) {
     const paxos::MemberStatus* listed = FindMember(listing, node);
     if (listed != nullptr && settings.format != OutputFormat::kJson)

@@ -22,15 +22,17 @@ constexpr paxos::Duration kMemberSilenceMax = std::chrono::seconds{1};
 
 bool IsByLeader(const MembersStatus& listing) { return listing.leader == listing.node; }
 
-// "leader", "up", "behind" or "down". Only a leader knows it.
-std::string StateOfMember(const MembersStatus& listing, const MemberStatus& each) {
+// "leader", "up", "behind" or "down". Only a leader knows it. A member that lags may be late with
+// its acks, and still have told its verdict.
+std::string StateOfMember(const MembersStatus& listing, const MemberStatus& each,
+                          const detail::MemberVerdicts& verdicts) {
   if (!IsByLeader(listing)) return "unknown";
   if (each.member.node == listing.node) return "leader";
   // Below that level, a leader knows only who is connected.
   if (listing.levels.core < paxos::kMembersLevel) return each.levels ? "up" : "down";
   if (each.health && each.health->is_ready) return "up";
   const bool answers = each.levels && each.health && each.health->silent_for < kMemberSilenceMax;
-  return answers ? "behind" : "down";
+  return answers || verdicts.contains(each.member.node) ? "behind" : "down";
 }
 
 std::optional<paxos::Slot> ChosenOfMember(const MembersResult& result, const MemberStatus& each) {
@@ -43,11 +45,11 @@ struct VoterCount {
   std::vector<std::string> names{};
   std::vector<std::string> troubles{};  // "n2 is down"
 
-  explicit VoterCount(const MembersStatus& listing) {
+  VoterCount(const MembersStatus& listing, const detail::MemberVerdicts& verdicts) {
     for (const MemberStatus& each : listing.members) {
       if (each.member.role != MemberRole::kVoter) continue;
       names.push_back(MemberName(each.member));
-      const std::string state = StateOfMember(listing, each);
+      const std::string state = StateOfMember(listing, each, verdicts);
       if (state == "behind" || state == "down") troubles.push_back(names.back() + " is " + state);
     }
     std::ranges::sort(names);
@@ -97,7 +99,7 @@ json::object MemberToJson(const MembersResult& result, const MemberStatus& each,
   AddText(object, "name", member.name);
   AddId(object, "node", member.node.value());
   object["role"] = ShortText(member.role);
-  object["state"] = StateOfMember(result.members, each);
+  object["state"] = StateOfMember(result.members, each, verdicts);
   object["priority"] = member.priority;
   AddText(object, "peer", member.peer_address);
   AddText(object, "client", member.client_address);
@@ -130,7 +132,7 @@ std::string MembersTable(const MembersResult& result, const detail::MemberVerdic
     const std::optional<paxos::Slot> chosen = ChosenOfMember(result, each);
     rows.push_back(
         {CellOf(member.name), ShortText(member.node), ShortText(member.role),
-         StateOfMember(result.members, each), chosen ? ShortText(*chosen) : "-",
+         StateOfMember(result.members, each, verdicts), chosen ? ShortText(*chosen) : "-",
          std::to_string(member.priority), CellOf(member.peer_address),
          CellOf(member.client_address),
          verdicts.contains(member.node) ? ShortText(verdicts.at(member.node).state) : "-"});
@@ -138,8 +140,8 @@ std::string MembersTable(const MembersResult& result, const detail::MemberVerdic
   return Table(rows);
 }
 
-std::string MembersSummary(const MembersStatus& listing) {
-  const VoterCount voters(listing);
+std::string MembersSummary(const MembersStatus& listing, const detail::MemberVerdicts& verdicts) {
+  const VoterCount voters(listing, verdicts);
   std::vector<std::string> parts = {Counted(voters.names.size(), "voter") + " (" +
                                     Joined(voters.names, ", ") + ")"};
   for (const MemberStatus& each : listing.members) {
@@ -166,7 +168,7 @@ std::string MembersSummary(const MembersStatus& listing) {
 
 json::object MembersToJson(const MembersResult& result, const detail::MemberVerdicts& verdicts) {
   const MembersStatus& listing = result.members;
-  const VoterCount voters(listing);
+  const VoterCount voters(listing, verdicts);
   json::object object;
   AddId(object, "cluster", result.cluster.value());
   object["version"] = listing.version;
@@ -188,7 +190,7 @@ json::object MembersToJson(const MembersResult& result, const detail::MemberVerd
 }
 
 void WarnOfEvenVoters(const MembersStatus& listing) {
-  const std::size_t voters = VoterCount(listing).names.size();
+  const std::size_t voters = VoterCount(listing, {}).names.size();
   const bool is_changing = std::ranges::any_of(listing.members, [](const MemberStatus& each) {
     return each.member.role == MemberRole::kLearner || each.member.role == MemberRole::kLeaving;
   });

@@ -17,7 +17,8 @@ void SayVerdict(const std::string& server, const paxos::ServerVerdict& verdict);
 
 std::string MembersTable(const MembersResult& result, const detail::MemberVerdicts& verdicts);
 // "3 voters (n1, n2, n3); n1 leads; 1 may fail"
-std::string MembersSummary(const paxos::MembersStatus& listing);
+std::string MembersSummary(const paxos::MembersStatus& listing,
+                           const detail::MemberVerdicts& verdicts = {});
 boost::json::object MembersToJson(const MembersResult& result,
                                   const detail::MemberVerdicts& verdicts = {});
 // On stderr, if the number of voters is even and no change is under way.

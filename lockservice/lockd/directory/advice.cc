@@ -5,7 +5,6 @@
 #include <string_view>
 
 #include "lockservice/lockd/help/own_words.h"
-#include "lockservice/reason.h"
 
 namespace lockservice {
 
@@ -38,7 +37,7 @@ paxos::Status WithAdvice(const paxos::Status& why, const Patient& patient) {
   if (why.ok()) return why;
   const std::string message = WithOwnWords(why.message());
   if (!is_gone && why.code() != paxos::ErrorCode::kDamaged) return why.WithMessage(message);
-  const bool is_second = detail::IsAboutEmptyDisk(why);
+  const bool is_second = why.reason() == paxos::ErrorReason::kEmptyDisk;
   const char* const when =
       is_second ? "It is empty: check the path, and that its volume is mounted. If the disk that "
                   "has voted is lost, this"

@@ -3,12 +3,28 @@
 #include <algorithm>
 #include <utility>
 
+#include "paxos/session/protocol.h"
+
 namespace paxos::service::detail {
 
 using paxos::detail::BackupPart;
 using paxos::detail::BackupRequest;
 using paxos::detail::ComparisonAnswer;
 using paxos::detail::ComparisonRequest;
+
+namespace {
+
+// `group` is that of its frame: the reason of a refusal, or 0.
+Result<BackupPart> PartOrRefusal(BackupPart part, std::uint32_t group) {
+  if (part.refusal.empty()) return part;
+  Refused refused{part.refusal};
+  if (group != 0) refused.reason = static_cast<ErrorReason>(group);
+  if (ReasonOf(refused) != ErrorReason::kForbidden)
+    return Status(ErrorCode::kUnavailable, refused.why);
+  return Status(ErrorCode::kNotPermitted, refused.why.erase(0, kBackupForbidden.size()));
+}
+
+}  // namespace
 
 BackupLink::BackupLink(const std::string& endpoint, const BackupSource& source) : source_(source) {
   net::Greeting greeting = net::detail::GreetingOfClient(
@@ -45,11 +61,8 @@ void BackupLink::AskForPart(const BackupRequest& request) {
 Result<BackupPart> BackupLink::TakeAnswer(Duration at_most) {
   Await([this] { return !answers_.empty(); }, at_most);
   if (!failure_.ok()) return failure_;
-  BackupPart part = std::move(answers_.front());
+  Result<BackupPart> part = std::move(answers_.front());
   answers_.pop_front();
-  if (part.refusal.starts_with(kBackupForbidden))
-    return Status(ErrorCode::kNotPermitted, part.refusal.substr(kBackupForbidden.size()));
-  if (!part.refusal.empty()) return Status(ErrorCode::kUnavailable, part.refusal);
   return part;
 }
 
@@ -72,7 +85,7 @@ Status BackupLink::OnFrame(const Frame& frame) {
   }
   Result<BackupPart> part = Decode<BackupPart>(frame.payload);
   if (!part.has_value()) return part.error();
-  answers_.push_back(*std::move(part));
+  answers_.push_back(PartOrRefusal(*std::move(part), frame.group));
   return Status::Ok();
 }
 

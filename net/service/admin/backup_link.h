@@ -41,7 +41,7 @@ class BackupLink final : private net::detail::ServerConnectionEvents {
   net::Runtime runtime_;
   const BackupSource& source_;
   net::detail::ServerConnection connection_{runtime_, *this};
-  std::deque<paxos::detail::BackupPart> answers_;
+  std::deque<Result<paxos::detail::BackupPart>> answers_;
   const char* feature_ = "backups";  // that the last question needs
   Status failure_{};
 };

@@ -1,9 +1,11 @@
 #include "net/service/admin/certificate_watch.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "net/tls/early_certificate.h"
+#include "paxos/health.h"
 
 namespace paxos::service::detail {
 namespace {
@@ -13,24 +15,53 @@ constexpr std::chrono::days kWarnBeforeExpiry{30};
 
 }  // namespace
 
+// Tools that renew short-lived certificates do so when a third of their life is left.
+void AddCertificate(NodeStatus& status, const net::Tls& tls) {
+  using enum VerdictCause;
+  using paxos::detail::AddBarrier;
+  using paxos::detail::AddWarning;
+  constexpr const char* kRenew = "Put a new one into its folder, which it reads without a restart";
+  const net::Tls::Standing standing = tls.standing();
+  status.certificate_left = standing.left;
+  if (standing.left <= Duration{})
+    AddBarrier(status, kNoCertificate,
+               "its certificate or the authority has expired, so no new client or peer can connect",
+               kRenew);
+  else if (!standing.names_group)
+    AddBarrier(
+        status, kNoCertificate,
+        "its host's certificate does not name this group, so no new client or peer can connect",
+        "Issue one that does, or move the group away");
+  else if (standing.left < std::min<std::chrono::seconds>(kWarnBeforeExpiry, standing.life / 4))
+    AddWarning(status, kCertificateExpiry, "its certificate or the authority expires soon", kRenew);
+  if (standing.reload.ok()) return;
+  AddWarning(status, kCertificateFiles,
+             "it goes on with its old certificates: " + standing.reload.message(),
+             "Mend the files before it restarts");
+}
+
 CertificateWatch::CertificateWatch(net::Runtime& runtime, std::shared_ptr<net::Tls> tls,
-                                   std::string folder, Log log, OnReload on_reload)
+                                   std::string folder, Log log, OnReload on_reload,
+                                   ListGroups groups)
     : tls_(std::move(tls)),
       folder_(std::move(folder)),
       log_(std::move(log)),
       on_reload_(std::move(on_reload)),
+      groups_(std::move(groups)),
       look_(runtime) {
   Look();
 }
 
 void CertificateWatch::Look() {
   look_.SetAfter(kLookAtFilesEvery, [this] { Look(); });
-  if (tls_->HaveFilesChanged()) Reload();
+  if (tls_->HaveFilesChanged() || (refused_for_ && *refused_for_ != groups_())) Reload();
   WarnOfExpiry();
 }
 
 void CertificateWatch::Reload() {
-  const Status reloaded = tls_->Reload();
+  const std::vector<std::string> groups = groups_ ? groups_() : std::vector<std::string>();
+  const Status reloaded = tls_->ReloadFor(groups);
+  refused_for_ = groups_ && !reloaded.ok() ? std::optional(groups) : std::nullopt;
   next_warning_ = {};
   if (reloaded.ok()) {
     log_(Severity::kInfo, "reloaded the certificates: " + folder_);

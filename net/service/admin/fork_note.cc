@@ -35,7 +35,7 @@ void ForkNote::Follow(const NodeStatus& status) {
   const std::vector<PeerStatus>& peers = status.health.peers;
   std::erase_if(forked, [&](NodeId node) {
     const auto peer = std::ranges::find(peers, node, &PeerStatus::node);
-    return status.verdict.is_ready && (peer == peers.end() || peer->is_connected);
+    return paxos::detail::IsAtWork(status.verdict) && (peer == peers.end() || peer->is_connected);
   });
   for (const ComparedMember& member : status.comparison.members)
     if (member.likeness == Likeness::kForked) forked.insert(member.node);

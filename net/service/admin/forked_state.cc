@@ -18,6 +18,8 @@
 #include <string>
 #include <string_view>
 
+#include "net/control_groups.h"
+
 namespace paxos::service::detail {
 
 namespace {
@@ -218,17 +220,9 @@ class NoState final : public FrozenState {
 }  // namespace
 
 bool IsKilledAsAGroup(const std::string& root) {
-  constexpr std::string_view kUnified = "0::";
-  std::ifstream groups(root + "/proc/self/cgroup");
-  std::string group;
-  while (std::getline(groups, group) && !group.starts_with(kUnified)) {
-  }
-  if (!groups) return false;
-  for (group.erase(0, kUnified.size());; group.resize(group.rfind('/'))) {
-    if (std::ifstream(root + "/sys/fs/cgroup" + group + "/memory.oom.group").get() == '1')
-      return true;
-    if (group.find('/') == std::string::npos) return false;
-  }
+  return std::ranges::any_of(net::detail::FoldersOfControlGroups(root), [](const auto& folder) {
+    return std::ifstream(folder + "/memory.oom.group").get() == '1';
+  });
 }
 
 std::unique_ptr<FrozenState> ForkState(const StateMachine& machine, const ForkOptions& options) {

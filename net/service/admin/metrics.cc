@@ -9,6 +9,8 @@
 #include <mutex>
 #include <utility>
 
+#include "net/client_budget.h"
+#include "net/encodings.h"
 #include "net/streams/listening_socket.h"
 #include "paxos/node.h"
 #include "storage/leveldb_storage.h"
@@ -77,7 +79,6 @@ void AddComparison(MetricsText& out, const StateComparison& comparison) {
   add("member_forked", Likeness::kForked, "1 if a member has another log than this server.");
   add("member_state_differs", Likeness::kDiffers,
       "1 if a member's state differed from most others at the last comparison.");
-  out.Gauge("compared_slot", comparison.slot.value(), "Where states were compared last.");
 }
 
 std::optional<std::uint64_t> CountOpenFiles() {
@@ -93,7 +94,7 @@ std::optional<std::uint64_t> CountOpenFiles() {
 
 std::string Label(std::string_view name, std::string_view value) {
   std::string label = std::string(name) + "=\"";
-  for (const char c : value) {
+  for (const char c : net::detail::WithUtf8Only(value)) {
     if (c == '\\' || c == '"' || c == '\n') label += '\\';
     label += c == '\n' ? 'n' : c;
   }
@@ -126,31 +127,16 @@ int SpareVoters(const MembersStatus& all) {
 }
 
 void AddNodeFacts(MetricsText& out, const NodeFacts& facts) {
+  const NodeStatus& status = facts.status;
   out.Family("server_info", "gauge", "Always 1. The labels name this server and its cluster.");
   out.Sample("{" + Label("cluster_id", std::to_string(facts.cluster.value())) + "," +
-                 Label("server", facts.name) + "}",
+                 Label("server", status.health.name) + "}",
              1);
-  AddVerdictMetrics(out, facts.verdict);
-  out.Gauge("is_leader", facts.is_leader ? 1 : 0, "1 if this server leads.");
-  out.Gauge("has_leader", facts.has_leader ? 1 : 0, "1 if this server knows a leader.");
-  out.Gauge("read_lease_held", facts.read_lease.is_held ? 1 : 0,
-            "1 if this server leads, and answers reads without asking the others.");
-  out.Counter("read_lease_reads_total", facts.read_lease.reads,
-              "Reads that this server has answered by its read lease, for others too.");
-  out.Gauge("applied_index", facts.applied.value(), "The last command that was applied.");
-  if (facts.age) {
-    out.Gauge("state_age_seconds", std::chrono::duration<double>(*facts.age).count(),
-              "Time since a quorum confirmed this server's state.");
-  }
-  out.Gauge("log_bytes", facts.log_bytes, "Size of the log.");
-  out.Gauge("log_limit_bytes", facts.log_bytes_max, "Size at which the log is full.");
-  out.Counter("disk_damage_total", facts.damage.found,
-              "Times that the log or the snapshot was found damaged.");
-  out.Gauge("disk_damaged", facts.damage.is_open ? 1 : 0,
-            "1 until what is damaged has been replaced.");
-  out.Gauge("disk_healing", facts.damage.is_fetched ? 1 : 0,
-            "1 while this server does not vote, and asks its peers for what its disk has lost.");
-  AddComparison(out, facts.comparison);
+  AddVerdictMetrics(out, status.verdict);
+  out.Gauge("is_leader", facts.is_leader() ? 1 : 0, "1 if this server leads.");
+  out.Gauge("has_leader", status.leader ? 1 : 0, "1 if this server knows a leader.");
+  for (const paxos::detail::Figure& figure : paxos::detail::FiguresOf(status)) out.Add(figure);
+  AddComparison(out, status.comparison);
   AddMemberMetrics(out, facts);
   if (facts.members.leader == facts.members.node) AddLeaderMetrics(out, facts.members);
 }
@@ -161,13 +147,14 @@ void AddNodeMeasures(MetricsText& out, const NodeMeasures& measures) {
   out.Family("commit_seconds", "histogram",
              "Time from this server's proposal of a slot until it is chosen and applied.");
   out.Histogram("", kStepBucketSeconds, measures.commits.counts, measures.commits.seconds);
-  out.Gauge("backlog_commands", measures.backlog.commands,
-            "Chosen commands that wait to be applied.");
-  out.Gauge("backlog_bytes", measures.backlog.bytes, "Size of what waits to be applied.");
-  out.Gauge("backlog_wait_seconds", std::chrono::duration<double>(measures.backlog.wait).count(),
-            "How long the oldest chosen command has waited to be applied.");
   out.Counter("refused_connections_total", net::detail::SocketsTurnedAway(),
               "Connections that were turned away because a port of this server was full.");
+  const net::detail::ClientsUse clients = net::detail::ClientMemory::Measure();
+  out.Gauge("client_memory_bytes", clients.bytes,
+            "Size of the large buffers of all clients of the process.");
+  out.Gauge("client_memory_limit_bytes", clients.bytes_max, "Size from which clients are closed.");
+  out.Counter("closed_clients_total", clients.closed,
+              "Connections that were closed since the memory for clients was used up.");
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(measures.directory, error);
   if (error) return;
@@ -179,10 +166,6 @@ void ServerMetrics::AddMeasuresTo(MetricsText& out) const {
   AddNodeMeasures(out, measures);
   out.Counter("leader_changes_total", measures.leader_changes,
               "New leaders that this server has seen.");
-  if (certificate_left) {
-    out.Gauge("certificate_left_seconds", *certificate_left / std::chrono::seconds{1},
-              "Time until this server's certificate expires.");
-  }
   if (!requests) return;
   out.Gauge("sessions", sessions, "Open sessions.");
   out.Counter("calls_total", requests->calls, "Calls that have come to this server.");
@@ -261,7 +244,6 @@ NodeMeasures NodeMeters::Read() const {
   return {.syncs = syncs_->times,
           .commits = commits_,
           .directory = directory_,
-          .backlog = node_.backlog(),
           .leader_changes = leader_changes_};
 }
 

@@ -15,6 +15,7 @@
 #include "net/runtime.h"
 #include "paxos/members/change.h"
 #include "paxos/node_status.h"
+#include "paxos/status_fields.h"
 
 namespace paxos {
 class Node;
@@ -52,6 +53,10 @@ class MetricsText {
     Family(name, "counter", help);
     Sample("", value);
   }
+  void Add(const paxos::detail::Figure& figure) {
+    Family(figure.name, figure.type, figure.help);
+    Sample("", figure.digits);
+  }
   // Of the last family. `label` may be empty, and `counts` has one more bucket, without a bound.
   void Histogram(const std::string& label, std::span<const double> bounds,
                  std::span<const std::uint64_t> counts, double sum) {
@@ -69,6 +74,7 @@ class MetricsText {
   [[nodiscard]] const std::string& text() const { return text_; }
 
  private:
+  static std::string Digits(const std::string& digits) { return digits; }
   template <class Number>
   static std::string Digits(Number number) {
     std::array<char, 32> digits{};
@@ -92,21 +98,14 @@ std::optional<Following> FollowingOf(const MembersStatus& all, const MemberStatu
 // For a leader: the voters that keep up, beyond a majority.
 int SpareVoters(const MembersStatus& all);
 
+// A server's status, and its place in its cluster.
 struct NodeFacts {
+  NodeStatus status{};
   ClusterId cluster{};
-  std::string name{};
-  ServerVerdict verdict{};
-  bool is_leader = false;
-  bool has_leader = false;
-  ReadLeaseStatus read_lease{};
-  DamageStatus damage{};
-  StateComparison comparison{};
-  CommandIndex applied{};
-  std::optional<Duration> age{};  // of the state [R2]
-  std::uint64_t log_bytes = 0;
-  std::uint64_t log_bytes_max = 0;
   std::optional<MemberRole> member_role{};
   MembersStatus members{};
+
+  [[nodiscard]] bool is_leader() const { return status.role == NodeRole::kLeader; }
 };
 
 inline constexpr std::array kStepBucketSeconds{0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025,
@@ -135,7 +134,6 @@ struct NodeMeasures {
   StepTimes syncs{};
   StepTimes commits{};
   std::string directory{};
-  BacklogStatus backlog{};  // at present
   std::uint64_t leader_changes = 0;
 };
 
@@ -155,7 +153,6 @@ void AddProcessMetrics(MetricsText& out);
 struct ServerMetrics {
   NodeFacts facts{};
   NodeMeasures measures{};
-  std::optional<Duration> certificate_left{};
   // ---- of a Service
   std::optional<RequestCounts> requests{};
   std::size_t sessions = 0;

@@ -60,19 +60,26 @@ Result<SnapshotInfo> RestoreNewestSnapshot(const std::filesystem::path& folder, 
 }
 
 // Puts the size and the checksum into `at`.
-Status WriteStateOf(StateMachine& machine, SnapshotInfo& at, const std::string& path) {
+// `has_file_failed` tells a failure of the file from one of the machine.
+Status WriteStateOf(StateMachine& machine, SnapshotInfo& at, const std::string& path,
+                    bool* has_file_failed) {
+  *has_file_failed = false;
+  const auto of_file = [has_file_failed](Status status) {
+    *has_file_failed = *has_file_failed || !status.ok();
+    return status;
+  };
   const auto created = storage::SnapshotWriter::Create(storage::FileSystem::Posix(), path);
-  if (!created) return created.error();
+  if (!created) return of_file(created.error());
   storage::SnapshotWriter& file = **created;
   file.LeaveRoomFor(at);
-  const auto append = [&file](std::string_view piece) { return file.Append(piece); };
+  const auto append = [&](std::string_view piece) { return of_file(file.Append(piece)); };
   DiskState* const database = machine.disk_state();
   Status status = database != nullptr ? database->Commit() : machine.SaveTo(append);
   if (status.ok() && database != nullptr) status = database->FreezeCommitted()->WriteTo(append);
   at.bytes = file.bytes();
   at.checksum = file.checksum();
-  if (status.ok()) status = file.WriteHeader(at);
-  return status.ok() ? file.Finish() : status;
+  if (status.ok()) status = of_file(file.WriteHeader(at));
+  return status.ok() ? of_file(file.Finish()) : status;
 }
 
 class Salvager {
@@ -192,9 +199,7 @@ class Salvager {
       if (!read) return copy.OfOriginal(read.error());
       state = *read;
       is_log_read_ = is_log_read_ || parts.has_log;
-      Status written = WriteStateOf(machine, state.end, path);
-      has_output_failed_ = written.message().find(path) != std::string::npos;
-      return written;
+      return WriteStateOf(machine, state.end, path, &has_output_failed_);
     });
     if (!status.ok()) return status;
     return state;

@@ -12,13 +12,13 @@ namespace {
 constexpr Duration kNoticeHolds = std::chrono::seconds{1};
 constexpr const char* kMayTakeEffect = ". The call may have taken effect, or may still do so";
 
-// The one place that reads the words of protocol.h, which are all that released servers send.
 // [X1] The session client reports a refusal only once no sending of a call can take effect.
-Status ReadServiceRefusal(const std::string& why) {
-  if (why.starts_with(kCallTookEffect))
-    return Status(ErrorCode::kInternal, why).WithReason(ErrorReason::kReplyTooLarge);
-  const Status refusal = Status(ErrorCode::kInvalidArgument, why).WithoutEffect();
-  return why == kUnknownQuestion ? refusal.WithReason(ErrorReason::kOldServers) : refusal;
+Status StatusOfRefusal(const CallError& error) {
+  const ErrorReason reason = ReasonOf(error);
+  if (reason == ErrorReason::kReplyTooLarge)
+    return Status(ErrorCode::kInternal, error.message).WithReason(reason);
+  const Status refusal = Status(ErrorCode::kInvalidArgument, error.message).WithoutEffect();
+  return reason == ErrorReason::kOldServers ? refusal.WithReason(reason) : refusal;
 }
 
 std::string WithinText(Duration limit) {
@@ -40,6 +40,7 @@ Status Cancelled(std::string message) {
 void CallErrors::OnLost(const Status& why) {
   const bool names_server = why.message().find(server_.endpoint) != std::string::npos;
   trouble_ = names_server ? why.message() : server_.endpoint + ": " + why.message();
+  lacks_group_ = why.reason() == ErrorReason::kNoSuchGroup;
 }
 
 void CallErrors::OnBusy(const std::string& notice) {
@@ -67,7 +68,7 @@ Status CallErrors::Explain(const CallError& error, const AwaitedCall& awaited,
   const std::string unsure = awaited.kind == Kind::kCall ? kMayTakeEffect : "";
   switch (error.why) {
     case CallFailure::kRefused:
-      return ReadServiceRefusal(error.message);
+      return StatusOfRefusal(error);
     case CallFailure::kOverloaded:
       return Status(ErrorCode::kOverloaded, error.message + ". Nothing was done: try again later")
           .WithoutEffect();
@@ -117,8 +118,7 @@ std::string CallErrors::WhyUnanswered(const AwaitedCall& awaited, bool is_connec
     return ". " + server_.endpoint + " is overloaded, or its log is full: see its status" + unsure;
   if (is_connected && replied_at_ > net::Now() - std::min(kNoticeHolds, awaited.limit / 2))
     return ". Other calls get their replies: keep fewer in flight, or raise the time-out" + unsure;
-  if (!has_connected_ && trouble_.find("runs no such group") != std::string::npos)
-    return " (" + trouble_ + ")" + unsure;
+  if (!has_connected_ && lacks_group_) return " (" + trouble_ + ")" + unsure;
   return (trouble_.empty() ? "" : " (" + trouble_ + ")") +
          (has_connected_ ? ". A majority of the servers must be up"
                          : ". No server was reached: check that they run, and that these are their "

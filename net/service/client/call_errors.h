@@ -63,6 +63,7 @@ class CallErrors {
   Connect server_{};
   bool has_connected_ = false;
   std::string trouble_;
+  bool lacks_group_ = false;  // the host that it has lost last
   Instant replied_at_ = Instant::min();
   std::string slow_;  // the last notice of a busy server
   Instant slow_until_ = Instant::min();

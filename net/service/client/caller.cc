@@ -52,7 +52,6 @@ Caller::Caller(net::Runtime& runtime, const ClientOptions& options,
     : runtime_(runtime),
       options_(options),
       calls_(calls, {.payload_bytes_max = std::min(options.call_bytes_max, kReplyBytesMax),
-                     .executed_refusal = kCallTookEffect,
                      .sent_bytes_max = kSentBytesMax}),
       connection_(
           runtime, calls_,
@@ -344,7 +343,7 @@ Status Caller::OnResponse(std::string_view payload) {
     calls_.OnReply(*answered_at_, link_, answered->id, answered->reply);
     return Status::Ok();
   }
-  const auto response = Decode<SessionResponse>(payload);
+  const auto response = paxos::detail::DecodeWithReasons<SessionResponse>(payload);
   if (!response) return response.error();
   if (response->id == kTieRequest) {
     OnInstance(response->answer);

@@ -14,7 +14,7 @@ constexpr Duration kBetweenAsking = std::chrono::milliseconds{20};
 
 template <class T>
 Result<T> Decoded(const Result<std::string>& answer) {
-  return answer ? Decode<T>(*answer) : answer.error();
+  return answer ? paxos::detail::DecodeWithReasons<T>(*answer) : answer.error();
 }
 
 template <class Outcome, class Ask>
@@ -40,6 +40,7 @@ void AskOlderServerForStatus(Caller& caller, Callback<NodeStatus> on_end) {
     Result<StatusReport> report = Decoded<StatusReport>(answer);
     if (!report) return on_end(report.error());
     report->status.verdict = paxos::detail::VerdictOfOlderServer(report->status);
+    paxos::detail::MarkLaterFieldsUnknown(report->status);
     on_end(report->status);
   });
 }
@@ -61,7 +62,9 @@ void AskForStatus(Caller& caller, Callback<NodeStatus> on_end) {
       return AskOlderServerForStatus(caller, on_end);
     Result<detail::VerdictReport> told = Decoded<detail::VerdictReport>(answer);
     if (!told) return on_end(told.error());
+    if (told->whole) return on_end(*told->whole);
     told->report.status.verdict = told->verdict;
+    paxos::detail::MarkLaterFieldsUnknown(told->report.status);
     on_end(told->report.status);
   });
 }

@@ -59,7 +59,7 @@ void ServiceConnection::Close() {
 
 void ServiceConnection::Send(RequestId id, const SessionRequestBody& body) {
   if (near_) return near_->Send(id, body);
-  socket_.Send(FrameType::kClientRequest, 0,
+  socket_.Send(FrameType::kClientRequest, kReasonsGroup,
                std::pair<RequestId, const SessionRequestBody&>(id, body));
 }
 

@@ -6,7 +6,6 @@
 #include "net/service/host/directory.h"
 #include "net/service/protocol.h"
 #include "net/service/shortage.h"
-#include "net/tls/wanted_cluster.h"
 
 namespace paxos::service::detail {
 
@@ -44,7 +43,7 @@ Status HostLink::Connect(const std::string& group) {
 }
 
 Result<HostInfo> HostLink::Exchange(const HostRequest& request) {
-  if (connection_->Send(FrameType::kClientRequest, 0, request))
+  if (connection_->Send(FrameType::kClientRequest, kReasonsGroup, request))
     runtime_->RunUntil([this] { return answer_.has_value(); }, patience_);
   if (answer_) return *std::move(answer_);
   connection_->Close();
@@ -68,7 +67,7 @@ Status HostLink::OnConnected(net::Connection& /*connection*/, const net::Hello& 
 
 void HostLink::OnNotConnected(const Status& why) {
   if (answer_) return;
-  if (why.code() == ErrorCode::kForeign || why.message().ends_with(net::detail::kNoSuchGroupWords))
+  if (why.code() == ErrorCode::kForeign || why.reason() == ErrorReason::kNoSuchGroup)
     answer_ = Status(ErrorCode::kForeign, "it cannot list its groups");
   else
     answer_ =
@@ -81,7 +80,7 @@ void HostLink::OnNotConnected(const Status& why) {
 
 // The names of groups become names of files.
 Status HostLink::OnFrame(const Frame& frame) {
-  Result<HostResponse> response = Decode<HostResponse>(frame.payload);
+  Result<HostResponse> response = Decode<HostResponse>(frame.payload, VersionOfGroup(frame.group));
   if (!response) return response.error();
   for (const ReplicaInfo& replica : response->host.replicas)
     if (Status named = CheckGroupName(replica.group); !named.ok())

@@ -240,7 +240,8 @@ Status Mover::CheckMajorityWithout(const MemberInfo& member) {
     const HostInfo* const host = survey_.FindHost(each.member.name);
     const Result<NodeStatus> status = surveyor_.StatusAt(
         move_.group, host != nullptr ? host->address : each.member.client_address);
-    if (!status || status->node != each.member.node || !status->verdict.is_ready) continue;
+    if (!status || status->node != each.member.node || !paxos::detail::IsAtWork(status->verdict))
+      continue;
     durable_[status->node] = status->durable;
     if (!needs_proof ||
         (before.contains(status->node) && before.at(status->node) < status->durable))

@@ -152,7 +152,7 @@ Result<HostInfo> Surveyor::AskEachGroup(const std::string& address,
     if (!report && host.replicas.empty()) return report.error();
     if (!report) continue;
     if (const MemberInfo* self = MemberWithId(report->members, status->node)) host.self = *self;
-    host.replicas.push_back({group, status->node, status->verdict, report->members});
+    host.replicas.push_back({group, status->node, status->verdict, report->members, "", *status});
   }
   return host;
 }

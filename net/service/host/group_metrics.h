@@ -14,6 +14,7 @@ struct HostMetrics {
   // for a restart.
   ServerMetrics past{.requests = RequestCounts{}};
   std::uint64_t failures = 0;  // of servers that had started
+  std::string obstacle{};      // why the host is not ready
 };
 // Adds what only grows.
 void AddCounters(ServerMetrics& sum, const ServerMetrics& more);

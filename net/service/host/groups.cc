@@ -37,7 +37,7 @@ void HostGroups::Release(const std::string& name, std::unique_ptr<HostedGroup> g
   taken_.at(name).group = nullptr;
   if (const auto last = group->past_metrics()) {
     AddCounters(past_, *last);
-    const ServerVerdict& end = last->facts.verdict;
+    const ServerVerdict& end = last->facts.status.verdict;
     if (end.state == ServerState::kFailed || end.state == ServerState::kOutOfSpace) ++failures_;
     if (notes_.contains(name) && notes_[name].verdict.state == ServerState::kStopped)
       notes_[name].verdict = end;
@@ -77,9 +77,9 @@ HostMetrics HostGroups::Measure(Shown shown, const std::string& pattern) const {
   if (shown == Shown::kServices) return all;
   for (const auto& [name, note] : notes_) {
     if (all.groups.contains(name) || !net::detail::NamesGroup(wanted, name)) continue;
-    const bool is_new = note.verdict == VerdictOfMaking();
-    all.groups[name].facts = {.cluster = ClusterIdOf(name),
-                              .verdict = note.verdict,
+    const bool is_new = note.verdict.Has(VerdictCause::kJoining);
+    all.groups[name].facts = {.status = {.verdict = note.verdict},
+                              .cluster = ClusterIdOf(name),
                               .member_role = is_new ? MemberRole::kLearner : MemberRole::kVoter};
   }
   return all;
@@ -100,8 +100,10 @@ std::optional<ReplicaInfo> HostGroups::Describe(const std::string& name) const {
   const HostedGroup* const group = taken_.contains(name) ? taken_.at(name).group : nullptr;
   if (auto metrics = group != nullptr ? group->metrics() : std::nullopt) {
     replica.node = metrics->facts.members.node;
-    replica.verdict = std::move(metrics->facts.verdict);
-    if (!group->HasEnded()) replica.members = std::move(metrics->facts.members);
+    replica.verdict = metrics->facts.status.verdict;
+    if (group->HasEnded()) return replica;
+    replica.members = std::move(metrics->facts.members);
+    replica.status = std::move(metrics->facts.status);
   }
   return replica;
 }

@@ -19,7 +19,8 @@ namespace paxos::service::detail {
 
 // Of a group that this host is about to found or to join.
 inline ServerVerdict VerdictOfMaking() {
-  return {ServerState::kWaiting, "its directory is being made"};
+  return paxos::detail::VerdictFor(ServerState::kWaiting, VerdictCause::kJoining,
+                                   "its directory is being made");
 }
 
 class HostGroups : public std::enable_shared_from_this<HostGroups> {

@@ -48,9 +48,9 @@ Status HostNetwork::ListenForPeers() {
   return peers_.emplace(runtime_, PortAt(options_.peer_listen, peers_max)).Open();
 }
 
-Status HostNetwork::Open() {
+Status HostNetwork::Open(CertificateWatch::ListGroups groups) {
   using net::detail::Trunks;
-  Status status = LoadCertificate();
+  Status status = LoadCertificate(std::move(groups));
   if (status.ok())
     status =
         clients_.emplace(runtime_, PortAt(options_.client_listen, options_.clients_max)).Open();
@@ -71,7 +71,7 @@ Status HostNetwork::Open() {
 }
 
 // Release 0.4 has ignored whatever else lay beside the groups' folders.
-Status HostNetwork::LoadCertificate() {
+Status HostNetwork::LoadCertificate(CertificateWatch::ListGroups groups) {
   if (options_.tls.empty()) return Status::Ok();
   const std::optional<net::Certified> found = CertifiedIn(options_.tls);
   if (!found && IsThere(options_.tls + "/tls.key")) {
@@ -98,7 +98,13 @@ Status HostNetwork::LoadCertificate() {
                                    "move them away, or issue it again");
     }
   };
-  certificate_watch_.emplace(runtime_, tls_, options_.tls, log_, on_reload);
+  const auto relying = [this, all = std::move(groups)] {
+    std::vector<std::string> names = all();
+    std::erase_if(names,
+                  [this](const std::string& name) { return TlsFolderOf(name) != options_.tls; });
+    return names;
+  };
+  certificate_watch_.emplace(runtime_, tls_, options_.tls, log_, on_reload, relying);
   return Status::Ok();
 }
 
@@ -113,6 +119,13 @@ std::string HostNetwork::TlsFolderOf(const std::string& group) const {
   const std::string own = options_.tls + "/" + group;
   std::error_code is_missing;
   return tls_ == nullptr || std::filesystem::is_directory(own, is_missing) ? own : options_.tls;
+}
+
+std::function<std::string()> HostNetwork::ObstacleOfHost() const {
+  return [tls = tls_, needs_one = !options_.tls.empty() && options_.make_machine]() -> std::string {
+    if (tls == nullptr) return needs_one ? "this host has no certificate" : "";
+    return tls->TimeUntilExpiry() <= Duration{} ? "this host's certificate has expired" : "";
+  };
 }
 
 HostedGroup::Ports HostNetwork::PortsFor(const std::string& tls_folder) {

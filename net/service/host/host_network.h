@@ -28,7 +28,8 @@ class HostNetwork {
   HostNetwork& operator=(const HostNetwork&) = delete;
   // [N2] It comes first, so that peers see the host starting (net/starting.h).
   Status ListenForPeers();
-  Status Open();
+  // `groups` lists those that the host has.
+  Status Open(CertificateWatch::ListGroups groups);
   [[nodiscard]] net::detail::SharedPort& peer_port() { return *peers_; }
 
   // ---- from any thread, after Open
@@ -38,11 +39,13 @@ class HostNetwork {
   [[nodiscard]] HostedGroup::Ports PortsFor(const std::string& tls_folder);
   // For the host's own listener at the port for clients. None: only its groups have certificates.
   [[nodiscard]] std::optional<net::ListenerOptions> OwnListenerOptions();
+  // Says why no administrator can reach the host, or nothing. It may outlive this object.
+  [[nodiscard]] std::function<std::string()> ObstacleOfHost() const;
   // Sets the descriptors of so many groups aside, or says kOverloaded.
   Status MakeRoomFor(std::size_t groups, std::size_t on_trunks);
 
  private:
-  Status LoadCertificate();
+  Status LoadCertificate(CertificateWatch::ListGroups groups);
   [[nodiscard]] net::detail::SharedPort::Options PortAt(const std::string& address,
                                                         std::size_t connections_max) const;
 
@@ -50,6 +53,7 @@ class HostNetwork {
   const HostOptions& options_;
   const MemberInfo self_;
   const Log log_ = WithoutExceptions(options_.log);
+  const net::detail::ServersShare share_;
   std::shared_ptr<net::Tls> tls_;
   std::optional<CertificateWatch> certificate_watch_;
   std::optional<net::detail::SharedPort> peers_;

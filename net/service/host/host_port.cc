@@ -1,5 +1,6 @@
 #include "net/service/host/host_port.h"
 
+#include <algorithm>
 #include <type_traits>
 #include <utility>
 
@@ -20,8 +21,10 @@ class HostPort::Visitor final : public net::detail::ClientListener::Client {
 
   void Answer(const Status& status, HostInfo host = {}) {
     is_waiting_ = false;
-    connection().Send(FrameType::kClientResponse, 0,
-                      HostResponse{status.code(), status.message(), std::move(host)});
+    const HostResponse response{status.code(), status.message(), std::move(host)};
+    connection().Send(FrameType::kClientResponse, group_, [&](std::string* out) {
+      BinaryWriter(out, VersionOfGroup(group_)).Write(response);
+    });
   }
 
  private:
@@ -54,6 +57,7 @@ class HostPort::Visitor final : public net::detail::ClientListener::Client {
   Status OnRequest(const Frame& frame) override {
     if (std::exchange(is_waiting_, true))
       return {ErrorCode::kInvalidArgument, "it has not waited for its answer"};
+    group_ = std::min(frame.group, kReasonsGroup);
     const Result<HostRequest> request = Decode<HostRequest>(frame.payload);
     if (const Status checked = Check(request); !checked.ok())
       Answer(checked);
@@ -72,6 +76,7 @@ class HostPort::Visitor final : public net::detail::ClientListener::Client {
   HostPort& owner_;
   net::Timer patience_;
   net::Certified who_{.user = kAdminUser, .groups = {"*"}};  // as everybody is without TLS
+  std::uint32_t group_ = 0;                                  // of its frames
   bool is_waiting_ = false;
 };
 

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "net/service/server/admission.h"
-#include "net/service/server/assembly.h"
 #include "net/service/server/watched_machine.h"
 #include "paxos/health.h"
 #include "storage/making.h"
@@ -217,7 +216,7 @@ void SupervisedGroup::OnEnd(const Status& why) {
   if (net::Now() - started_ - start_time_ > kSteadyRun) pause_ = earlier_start_time_ = {};
   // [N1] The peers that know better may be down at the next start.
   is_parked_ = why.ok() || why.code() == ErrorCode::kConflict ||
-               why.code() == ErrorCode::kForeign || why.message().starts_with(kRejectedWords);
+               why.code() == ErrorCode::kForeign || why.reason() == ErrorReason::kRejected;
   StartLater(why);
 }
 
@@ -228,8 +227,9 @@ void SupervisedGroup::StartLater(const Status& why) {
     return launcher_.Note(name_, paxos::detail::VerdictOfEnd({}));
   const std::string step = is_parked_ ? "Remove the cause, and restart the host"
                                       : "Remove the cause, and the host starts it again";
-  launcher_.Note(name_, {paxos::detail::VerdictOfEnd(why).state, why.message(),
-                         step + ". If its data is lost, use `quoratectl repair`"});
+  ServerVerdict verdict = paxos::detail::VerdictOfEnd(why);
+  verdict.next_step = step + ". If its data is lost, use `quoratectl repair`";
+  launcher_.Note(name_, verdict);
   if (is_parked_ || !host().groups.Describe(name_)) return;  // without a note it has no directory
   pause_ = std::clamp(2 * pause_, kRestartPauseMin, kRestartPauseMax);
   const Duration pause = pause_ + 4 * std::min(start_time_, earlier_start_time_);
@@ -275,15 +275,16 @@ void SupervisedGroup::SetAsideOrTryLater() {
   launcher_.Note(name_, paxos::detail::VerdictOfRemoval());
   const Status status = SetAside();
   if (status.ok()) return;
-  launcher_.Note(name_,
-                 {ServerState::kRemoved, "its directory cannot be set aside: " + status.message()});
+  launcher_.Note(
+      name_, paxos::detail::VerdictFor(ServerState::kRemoved, VerdictCause::kRemoved,
+                                       "its directory cannot be set aside: " + status.message()));
   Later(kRestartPauseMin, &SupervisedGroup::SetAsideOrTryLater);
 }
 
 Status SupervisedGroup::Obey(const SetReplicaAside& order) {
   const std::optional<ReplicaInfo> own = host().groups.Describe(name_);
   if (!own || own->node != order.node) return Status::Ok();
-  if (own->verdict.is_ready)
+  if (paxos::detail::IsAtWork(own->verdict))
     return {ErrorCode::kUnavailable, "its server on this host still serves"};
   if (order.is_member) {
     if (!IsBroken(*own)) return {ErrorCode::kUnavailable, "its server on this host has recovered"};

@@ -126,6 +126,9 @@ Result<Setup> PrepareJoiner(const ServiceOptions& options, const Joining& joinin
                       ", and was not made for this Join. A new server needs an empty directory");
   }
   if (setup.error().code() != ErrorCode::kNotFound) return setup;
+  if (!options.hosted && self->name != joining.replaces) {
+    if (Status named = detail::CheckNewName(self->name); !named.ok()) return named;
+  }
   setup = SetupOfJoiner(options, joining, *self, level);
   if (!setup) return setup;
   if (const auto tls = LoadTlsOf(options, *setup); !tls) return tls.error();
@@ -184,7 +187,12 @@ Status Found(const ServiceOptions& options, const Founding& founding) {
     return {ErrorCode::kInvalidArgument,
             "every founder of " + founding.cluster + " is made by Restore"};
   const Result<Setup> setup = detail::PrepareToFound(options, founding);
-  return setup ? MakeDirectory(options.directory, *setup) : setup.error();
+  if (!setup) return setup.error();
+  // Hosts have checked their names, and other founders may be of an earlier release.
+  if (!options.hosted && !storage::detail::IsNearlyMade(options.directory)) {
+    if (Status named = detail::CheckNewName(setup->self.name); !named.ok()) return named;
+  }
+  return MakeDirectory(options.directory, *setup);
 }
 
 Result<Setup> PrepareToJoin(const ServiceOptions& options, const Joining& joining) {

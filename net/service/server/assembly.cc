@@ -63,9 +63,10 @@ ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
               return on_end({ErrorCode::kIo, why.message()});
             if (ending != Ending::kCastOut) return on_end(why);
             const bool is_about_disk = why.code() == ErrorCode::kDamaged;
-            on_end({why.code(),
-                    kRejectedWords + why.message() +
-                        (is_about_disk ? ". Replace it by Join, with a new directory" : "")});
+            on_end(Status(why.code(),
+                          "the other servers refuse this one: " + why.message() +
+                              (is_about_disk ? ". Replace it by Join, with a new directory" : ""))
+                       .WithReason(ErrorReason::kRejected));
           }};
 }
 

@@ -11,9 +11,6 @@
 
 namespace paxos::service::detail {
 
-// How the reason begins for which a server ends that its peers have rejected.
-inline constexpr const char* kRejectedWords = "the other servers refuse this one: ";
-
 SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup& setup,
                                       const ServiceMachine& machine);
 ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,

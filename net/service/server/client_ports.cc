@@ -44,6 +44,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   [[nodiscard]] bool is_known() const { return is_known_; }
   [[nodiscard]] const std::string& user() const { return user_; }
   [[nodiscard]] const std::string& host() const { return host_; }
+  [[nodiscard]] unsigned version() const { return version_; }
 
  private:
   [[nodiscard]] bool IsAdmin() const {
@@ -69,19 +70,24 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   }
 
   Status OnRequest(const Frame& frame) override {
+    version_ = detail::VersionOfGroup(frame.group);
     if (is_known_) return detail::PassRequest(owner_.events_, id(), frame.payload, IsAdmin());
     const auto request = Decode<SessionRequest>(frame.payload);
     if (!request) return request.error();
-    const Refused refused{"this cluster serves only clients that show one of its certificates"};
-    connection().Send(FrameType::kClientResponse, 0, SessionResponse{request->id, refused});
+    const Refused refused{"this cluster serves only clients that show one of its certificates",
+                          ErrorReason::kForbidden};
+    connection().Send(FrameType::kClientResponse, 0, [&](std::string* out) {
+      BinaryWriter(out, version_).Write(SessionResponse{request->id, refused});
+    });
     return Status::Ok();
   }
 
   Status MayBackUp(const paxos::detail::BackupRequest& /*request*/) override {
     if (is_known_ && IsAdmin()) return Status::Ok();
-    return {ErrorCode::kNotPermitted,
-            std::string(detail::kBackupForbidden) +
-                "a backup takes the certificate of a server, or of user admin"};
+    return Status(ErrorCode::kNotPermitted,
+                  std::string(detail::kBackupForbidden) +
+                      "a backup takes the certificate of a server, or of user admin")
+        .WithReason(ErrorReason::kForbidden);
   }
 
   bool IsAdmitted() override { return is_known_; }
@@ -92,6 +98,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   net::Timer patience_;
   std::string user_;
   std::string host_;
+  unsigned version_ = kFormatVersion;
   bool is_known_ = false;
   bool is_admin_ = false;
 };
@@ -143,6 +150,11 @@ bool ClientPorts::HasRoom(ConnectionId connection) const {
   const auto* port = clients_.Find<Port>(connection);
   return port != nullptr && port->connection().is_open() &&
          port->connection().queued_bytes() < ClientConnectionOptions().write_bytes_max / 2;
+}
+
+unsigned ClientPorts::VersionOf(ConnectionId connection) const {
+  const auto* port = clients_.Find<Port>(connection);
+  return port == nullptr ? paxos::detail::kReasonsVersion : port->version();  // a near one
 }
 
 std::string_view ClientPorts::UserOf(ConnectionId connection) const {

@@ -53,6 +53,8 @@ class ClientPorts final {
   bool Send(const Asker& to, const std::string& response);
   // Whether the connection is open, and has room for the largest reply.
   [[nodiscard]] bool HasRoom(ConnectionId connection) const;
+  // Of the descriptions that the client reads.
+  [[nodiscard]] unsigned VersionOf(ConnectionId connection) const;
   // As CallContext::user.
   [[nodiscard]] std::string_view UserOf(ConnectionId connection) const;
   // The host whose certificate the client has shown, or empty.
@@ -60,6 +62,7 @@ class ClientPorts final {
   // A host administers the group only while a member has its name.
   void SetMemberNames(std::set<std::string> names) { member_names_ = std::move(names); }
   void SendToAll(const std::string& response);
+  [[nodiscard]] Status CheckRoom() const { return clients_.CheckRoom(); }
   // At the end of each turn. It also sends news of the leader.
   void SendBackups(Instant now) { clients_.EndTurn(now); }
   // For clients in this process, which have the rights of this server.

@@ -15,6 +15,14 @@ constexpr Duration kProbeValidity = std::chrono::seconds{1};
 constexpr Duration kBetweenAddressChecks = std::chrono::seconds{10};
 constexpr Duration kBetweenShuns = std::chrono::milliseconds{250};
 
+// Only an operator may choose a successor whose verdict has a reason. That could be a warning about
+// its own address, and it would then hand the lead straight back. All may warn of certificates.
+bool IsFitToLead(ServerVerdict verdict) {
+  const std::size_t harmless = verdict.causes.erase(VerdictCause::kCertificateExpiry) +
+                               verdict.causes.erase(VerdictCause::kCertificateFiles);
+  return verdict.is_ready && (verdict.reason.empty() || (harmless > 0 && verdict.causes.empty()));
+}
+
 }  // namespace
 
 MemberProbe::MemberProbe(net::Runtime& runtime, ClientOptions options)
@@ -73,8 +81,10 @@ ChangeAnswer LeadPlacement::HandOver(NodeId to) {
       return {ChangeState::kUnderWay, "asking " + TitleOf(*successor) + " whether it can serve"};
     }
     if (!probed_.obstacle.empty()) {
-      return {ChangeState::kRefused, TitleOf(*successor) + " " + paxos::detail::kMemberDownWords +
-                                         ", as its clients see it: " + probed_.obstacle};
+      return paxos::detail::RefuseChange(TitleOf(*successor) + " " +
+                                             paxos::detail::kMemberDownWords +
+                                             ", as its clients see it: " + probed_.obstacle,
+                                         ErrorReason::kMembersNotReady);
     }
   }
   return sessions_.node().HandOver(now, to);
@@ -85,8 +95,6 @@ bool LeadPlacement::IsChosen() const {
          net::Now() < chosen_until_;
 }
 
-// Only an operator may choose a successor whose verdict has a reason. That could be a warning about
-// its own address, and it would then hand the lead straight back.
 void LeadPlacement::Probe(const MemberInfo& successor, std::function<void()> if_able) {
   if (of_successor_.is_busy()) return;
   of_successor_.Ask(successor, [this, node = successor.node,
@@ -96,7 +104,7 @@ void LeadPlacement::Probe(const MemberInfo& successor, std::function<void()> if_
                                    net::detail::WithoutControls(status.error().message()));
     if (status) warned_of_.erase(node);
     probed_ = {node, net::Now() + kProbeValidity, status ? "" : status.error().message()};
-    if (status && status->verdict.is_ready && status->verdict.reason.empty()) if_able();
+    if (status && IsFitToLead(status->verdict)) if_able();
   });
 }
 
@@ -165,14 +173,10 @@ void LeadPlacement::ShunLead() {
 
 void LeadPlacement::AddWarning(NodeStatus& status) const {
   if (wrong_address_.empty()) return;
-  ServerVerdict verdict = status.verdict;
-  verdict.reason += (verdict.reason.empty() ? "" : "; ") +
-                    ("clients look for this server at " + wrong_address_) +
-                    ", but its host is at " + host_address_;
-  if (verdict.next_step.empty())
-    verdict.next_step =
-        "Give the host its old addresses, or tell the groups the new ones by `quoratectl repair`";
-  paxos::detail::SetVerdict(status, std::move(verdict));
+  paxos::detail::AddWarning(
+      status, VerdictCause::kWrongAddress,
+      "clients look for this server at " + wrong_address_ + ", but its host is at " + host_address_,
+      "Give the host its old addresses, or tell the groups the new ones by `quoratectl repair`");
 }
 
 }  // namespace paxos::service::detail

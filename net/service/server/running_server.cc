@@ -33,7 +33,7 @@ Callback RunningServer::Guarded(Callback callback) {
 RunningServer::RunningServer(ServiceMachine& machine, const ServiceOptions& options)
     : hosted_(options.hosted),
       threads_(machine, options, [this] { OnStopped(); }),
-      log_(Guarded(options.log)),
+      log_(Guarded(InUtf8(options.log))),
       history_(options.directory, log_, hosted_ ? &hosted_->file_writer() : nullptr) {}
 
 RunningServer::~RunningServer() {
@@ -131,19 +131,15 @@ std::optional<Status> RunningServer::WaitFor(Duration time) {
 
 NodeStatus RunningServer::status() const {
   const MutexLock lock(mutex_);
-  NodeStatus status = status_;
-  paxos::detail::AddWait(status, machine_->Complaint());
+  NodeStatus status = metrics_.facts.status;
+  paxos::detail::AddWait(status, machine_->Complaint(), VerdictCause::kSlowMachine);
   return status;
 }
 
 ServerMetrics RunningServer::metrics() const {
-  MutexLock lock(mutex_);
+  const MutexLock lock(mutex_);
   ServerMetrics metrics = metrics_;
-  lock.unlock();
-  const NodeStatus current = status();
-  metrics.facts.verdict = current.verdict;
-  metrics.facts.is_leader = current.role == NodeRole::kLeader;
-  metrics.facts.has_leader = current.leader.has_value();
+  paxos::detail::AddWait(metrics.facts.status, machine_->Complaint(), VerdictCause::kSlowMachine);
   return metrics;
 }
 
@@ -154,15 +150,16 @@ bool RunningServer::is_lead_chosen() const {
 
 std::optional<MembersStatus> RunningServer::MembersIfLed() const {
   const MutexLock lock(mutex_);
-  return status_.leader ? std::optional(metrics_.facts.members) : std::nullopt;
+  return metrics_.facts.status.leader ? std::optional(metrics_.facts.members) : std::nullopt;
 }
 
 // The end waits for the running slice, but the program must not take itself for the leader so long.
 void RunningServer::OnStopped() {
   server_->OnStopped();
   const MutexLock lock(mutex_);
-  if (status_.role == NodeRole::kLeader) status_.role = NodeRole::kFollower;
-  status_.leader.reset();
+  NodeStatus& status = metrics_.facts.status;
+  if (status.role == NodeRole::kLeader) status.role = NodeRole::kFollower;
+  status.leader.reset();
 }
 
 void RunningServer::TearDown(const std::exception_ptr& thrown) {
@@ -181,12 +178,13 @@ void RunningServer::TearDown(const std::exception_ptr& thrown) {
 void RunningServer::Conclude(const Server::OnEnd& on_end) {
   MutexLock lock(mutex_);
   if (why_.ok()) why_ = callback_failure_;
-  status_.leader.reset();
+  NodeStatus& status = metrics_.facts.status;
+  status.leader.reset();
   const bool is_removed = why_.code() == ErrorCode::kNotFound;
   paxos::detail::SetVerdict(
-      status_, is_removed ? paxos::detail::VerdictOfRemoval() : paxos::detail::VerdictOfEnd(why_));
-  status_.role = NodeRole::kFailed;
-  status_.failure = why_.ok() ? status_.verdict.reason : why_.message();
+      status, is_removed ? paxos::detail::VerdictOfRemoval() : paxos::detail::VerdictOfEnd(why_));
+  status.role = NodeRole::kFailed;
+  status.failure = why_.ok() ? status.verdict.reason : why_.message();
   lock.unlock();
   Guarded(on_end)(why_);
   lock.lock();
@@ -204,10 +202,8 @@ Instant RunningServer::OnTurn(Instant now) {
 }
 
 void RunningServer::Publish() {
-  NodeStatus status = server_->status();
-  ServerMetrics metrics = server_->MeasureAt(status);
+  ServerMetrics metrics = server_->MeasureAt(server_->status());
   const MutexLock lock(mutex_);
-  status_ = std::move(status);
   metrics_ = std::move(metrics);
 }
 

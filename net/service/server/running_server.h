@@ -56,7 +56,6 @@ class RunningServer final : private net::TurnHandler {
 
   mutable paxos::detail::Mutex mutex_;
   std::condition_variable has_ended_;
-  NodeStatus status_ PAXOS_GUARDED_BY(mutex_);
   ServerMetrics metrics_ PAXOS_GUARDED_BY(mutex_);
   Status callback_failure_ PAXOS_GUARDED_BY(mutex_);
   std::optional<Status> outcome_ PAXOS_GUARDED_BY(mutex_);

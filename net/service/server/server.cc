@@ -111,14 +111,19 @@ Server::Server(net::Runtime& runtime, const ServiceOptions& options, const Shell
           sessions_, apply_, sessions.requests,
           [this](const Asker& to, SessionAnswer answer) {
             requests_.TellOfNewInstance();
-            if (!ports_.Send(to, Encode(SessionResponse{to.request, std::move(answer)})))
-              OnAnswer(to, Refused{TooLarge("an event")});
+            if (!SendAnswer(to, answer)) OnAnswer(to, Refused{TooLarge("an event")});
           },
           [this](ConnectionId connection) { return ports_.HasRoom(connection); }),
       lead_(sessions_, options),
       on_members_(options.on_members) {
   sessions_.node().SliceBy(net::Slices{});  // for the reads that the loop answers itself
   ports_.LeadToLeaderOf(sessions_);
+  shell_.AmendStatusBy([this](NodeStatus& status) {
+    if (first_start_)
+      paxos::detail::AddWait(status, first_start_->WhyItWaits(), VerdictCause::kFounding);
+    if (placement_) placement_->AddWarning(status);
+    paxos::detail::AddFullPort(status, ports_.CheckRoom());
+  });
   if (!machine.HasEqualSnapshots()) backups_.RefuseComparisons();
 }
 
@@ -139,7 +144,6 @@ Status Server::TakePart(const Setup& setup, const ShellOptions& shell,
   first_start_ = *std::move(begun);
   first_start_->NoteIn(shell.directory, shell.file_writer);
   first_start_->ExpectFirstState(detail::FirstStateOf(apply_.TryAccess().value().machine));
-  shell_.WaitFor([this] { return first_start_ ? first_start_->WhyItWaits() : ""; });
   return Status::Ok();
 }
 
@@ -152,14 +156,10 @@ PersistSeq Server::DurableAtFounding() const {
   return PersistSeq{is_restored ? 1U : 0U};
 }
 
-NodeStatus Server::status() const {
-  NodeStatus current = shell_.status();
-  if (placement_) placement_->AddWarning(current);
-  return current;
-}
+NodeStatus Server::status() const { return shell_.status(); }
 
-detail::ServerMetrics Server::MeasureAt(const NodeStatus& current) const {
-  detail::ServerMetrics metrics = shell_.MeasureAt(current);
+detail::ServerMetrics Server::MeasureAt(NodeStatus current) const {
+  detail::ServerMetrics metrics = shell_.MeasureAt(std::move(current));
   metrics.requests = meters_.counts();
   metrics.sessions = open_sessions_;
   metrics.is_lead_chosen = placement_ && placement_->IsChosen();
@@ -252,12 +252,13 @@ void Server::OnInquiry(const Asker& asker, const Question& question, bool is_adm
   if (!apply_.Admit(asker.connection, question.payload.size()))
     return OnAnswer(asker, RetryReason::kOverloaded);
   const Result<AnyInquiry> inquiry = Decode<AnyInquiry>(question.payload);
-  if (!inquiry) return OnAnswer(asker, Refused{kUnknownQuestion});
+  if (!inquiry) return OnAnswer(asker, Refused{kUnknownQuestion, ErrorReason::kOldServers});
   const bool needs_admin = std::holds_alternative<MemberChange>(*inquiry) ||
                            std::holds_alternative<HandOverInquiry>(*inquiry);
   if (needs_admin && !is_admin &&
       !IsOpenToAnyHost(ports_.HostOf(asker.connection), *inquiry, node().replica()))
-    return OnAnswer(asker, Refused{"this takes the certificate of a server, or of user admin"});
+    return OnAnswer(asker, Refused{"this takes the certificate of a server, or of user admin",
+                                   ErrorReason::kForbidden});
   std::visit([&](const auto& asked) { On(asker, asked); }, *inquiry);
 }
 
@@ -290,11 +291,12 @@ void Server::OnAnswer(const Asker& asker, ServerAnswer answer) {
   if (std::holds_alternative<RetryReason>(answer) && asker.request != RequestId{})
     apply_.OnPushedBack(asker.connection);
   meters_.OnAnswer(asker, answer);
+  if (auto* refused = std::get_if<Refused>(&answer)) return TellIfRoom(asker, std::move(*refused));
   EncodeTo(asker.request, &response_);
   AppendAnswer(answer, &response_);
-  if (SendResponse(asker)) return;
-  const Refused refused{kCallTookEffect + TooLarge("its reply")};
-  ports_.Send(asker, EncodeResponse(asker.request, refused));
+  if (!SendResponse(asker))
+    SendAnswer(asker,
+               Refused{kCallTookEffect + TooLarge("its reply"), ErrorReason::kReplyTooLarge});
 }
 
 void Server::On(const Asker& asker, const Question& question) {
@@ -324,7 +326,7 @@ void Server::AskMachine(const Asker& asker, std::string question,
   auto work = [question = std::move(question), local = std::move(local)](
                   ServiceMachine& machine, const Levels& levels) -> SessionAnswer {
     Result<std::string> answer = AnswerAt(machine, levels, question);
-    if (!answer) return Refused{answer.error().message()};
+    if (!answer) return Refused{answer.error().message(), ErrorReason::kUnspecified};
     if (!local) return QuestionAnswered{*std::move(answer)};
     return QuestionAnswered{Encode(LocalAnswer{*std::move(answer), local->age})};
   };
@@ -339,11 +341,24 @@ bool Server::SendResponse(const Asker& asker) {
   return fits;
 }
 
+bool Server::SendAnswer(const Asker& asker, const SessionAnswer& answer) {
+  const bool has_reason = std::holds_alternative<Refused>(answer);
+  BinaryWriter(&response_, has_reason ? ports_.VersionOf(asker.connection) : kFormatVersion)
+      .Write(std::pair<RequestId, const SessionAnswer&>(asker.request, answer));
+  return SendResponse(asker);
+}
+
+template <class Report>
+std::string Server::EncodeFor(const Asker& asker, const Report& report) const {
+  std::string bytes;
+  BinaryWriter(&bytes, ports_.VersionOf(asker.connection)).Write(report);
+  return bytes;
+}
+
 void Server::TellIfRoom(const Asker& asker, SessionAnswer answer) {
   if (std::holds_alternative<QuestionAnswered>(answer) && !ports_.HasRoom(asker.connection))
     answer = RetryReason::kOverloaded;
-  EncodeTo(std::pair<RequestId, const SessionAnswer&>(asker.request, answer), &response_);
-  if (!SendResponse(asker)) OnAnswer(asker, Refused{TooLarge("the answer")});
+  if (!SendAnswer(asker, answer)) OnAnswer(asker, Refused{TooLarge("the answer")});
 }
 
 void Server::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {
@@ -352,8 +367,9 @@ void Server::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {
 
 void Server::On(const Asker& asker, const detail::VerdictInquiry& /*inquiry*/) {
   NodeStatus current = status();
-  if (machine_complaint_) paxos::detail::AddWait(current, machine_complaint_());
-  Tell(asker, Encode(detail::VerdictReport{{current}, current.verdict}));
+  if (machine_complaint_)
+    paxos::detail::AddWait(current, machine_complaint_(), VerdictCause::kSlowMachine);
+  Tell(asker, EncodeFor(asker, detail::VerdictReport{{current}, current.verdict, current}));
 }
 
 void Server::On(const Asker& asker, const OutlineInquiry& /*inquiry*/) {
@@ -381,12 +397,12 @@ void Server::On(const Asker& asker, const HandOverInquiry& inquiry) {
 
 void Server::Tell(const Asker& asker, const ChangeAnswer& answer) {
   if (answer.state == ChangeState::kNotLeader) return sessions_.AnswerWhereToAsk(asker);
-  Tell(asker, Encode(answer));
+  Tell(asker, EncodeFor(asker, answer));
 }
 
 void Server::Tell(const Asker& asker, std::string payload) {
-  const SessionResponse response{asker.request, QuestionAnswered{std::move(payload)}};
-  if (!ports_.Send(asker, Encode(response))) OnAnswer(asker, Refused{TooLarge("the answer")});
+  if (!SendAnswer(asker, QuestionAnswered{std::move(payload)}))
+    OnAnswer(asker, Refused{TooLarge("the answer")});
 }
 
 }  // namespace paxos::service

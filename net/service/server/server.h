@@ -42,7 +42,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
 
   [[nodiscard]] const Node& node() const { return sessions_.node(); }
   [[nodiscard]] NodeStatus status() const;
-  [[nodiscard]] detail::ServerMetrics MeasureAt(const NodeStatus& current) const;
+  [[nodiscard]] detail::ServerMetrics MeasureAt(NodeStatus current) const;
   // `complaint` says whether the machine hangs, which clients can ask while it has its own thread.
   void WatchMachineBy(std::function<std::string()> complaint) {
     machine_complaint_ = std::move(complaint);
@@ -114,7 +114,11 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   void On(const Asker& asker, const OutlineInquiry& inquiry);
   void On(const Asker& asker, const detail::VerdictInquiry& inquiry);
   void AskMachine(const Asker& asker, std::string question, std::optional<LocalAnswer> local);
+  // These two are false if it is too large.
   bool SendResponse(const Asker& asker);
+  bool SendAnswer(const Asker& asker, const SessionAnswer& answer);
+  template <class Report>
+  [[nodiscard]] std::string EncodeFor(const Asker& asker, const Report& report) const;
   void TellIfRoom(const Asker& asker, SessionAnswer answer);
   void Tell(const Asker& asker, const ChangeAnswer& answer);
   void Tell(const Asker& asker, std::string payload);

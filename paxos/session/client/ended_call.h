@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 
@@ -28,8 +29,14 @@ struct CallError {
   static constexpr const char* kName = "CallError";
   CallFailure why{};
   std::string message{};
-  friend bool operator==(const CallError&, const CallError&) = default;
+  std::optional<ErrorReason> reason{};  // of the refusal behind it; read it with ReasonOf
+  friend bool operator==(const CallError& a, const CallError& b) {
+    return a.why == b.why && a.message == b.message;
+  }
 };
+inline ErrorReason ReasonOf(const CallError& error) {
+  return detail::ReasonOr(error.reason, detail::Said::kRefusal, error.message);
+}
 
 // Ensure: at least this much validity was left when it completed.
 struct Ensured {

@@ -90,7 +90,7 @@ void PendingCalls::CompleteAnswered(CallId id, ClientCall& call, std::string_vie
 
 void PendingCalls::CompleteWithdrawn(CallId id) {
   if (const std::optional<std::string>& refusal = Find(id)->refusal)
-    return Complete(id, CallError{CallFailure::kRefused, *refusal});
+    return Complete(id, CallError{CallFailure::kRefused, *refusal, Find(id)->refusal_reason});
   const bool timed_out = Find(id)->withdrawal == Withdrawal::kTimedOut;
   Complete(id, timed_out ? CallError{CallFailure::kTimedOut, "not granted in time"}
                          : CallError{CallFailure::kCancelled, "withdrawn"});
@@ -113,7 +113,8 @@ void PendingCalls::CompleteCutOff(CallId id) {
     EndUnsureWait(cancel->target, why);
   const bool was_sent_before = Find(id)->sendings > 1;
   if (was_sent_before)
-    return Complete(id, CallError{CallFailure::kUnreachable, why + ": the outcome is unknown"});
+    return Complete(id, CallError{CallFailure::kUnreachable, why + ": the outcome is unknown",
+                                  ErrorReason::kUnspecified});
   Complete(id, CallError{CallFailure::kRefused, why});
 }
 
@@ -172,9 +173,10 @@ bool PendingCalls::Withdraw(CallId id, Withdrawal why) {
 
 // [X1] An earlier sending may still be in the network, and whoever gets it judges it anew. The log
 // decides between that sending and the cancel, whose answer ends the call.
-void PendingCalls::CancelRefused(CallId id, const std::string& why) {
+void PendingCalls::CancelRefused(CallId id, const Refused& refused) {
   ClientCall& call = *Find(id);
-  call.refusal = why;
+  call.refusal = refused.why;
+  call.refusal_reason = ReasonOf(refused);
   SetStage(id, CallStage::kWaiting);
   const bool has_cancel = std::ranges::any_of(all(), [seq = call.seq()](const auto& each) {
     const auto* cancel = std::get_if<CancelCall>(&each.second.body);
@@ -197,7 +199,8 @@ void PendingCalls::RepeatRefusedTarget(CallId id) {
 void PendingCalls::OnCancelRefused(std::uint64_t target, const std::string& why) {
   const std::optional<CallId> id = FindWait(target);
   if (id && Find(*id)->refusal)
-    Complete(*id, CallError{CallFailure::kUnreachable, why + ": the outcome is unknown"});
+    Complete(*id, CallError{CallFailure::kUnreachable, why + ": the outcome is unknown",
+                            ErrorReason::kUnspecified});
 }
 
 // ---- searches -------------------------------------------------------------------------------

@@ -47,7 +47,7 @@ class PendingCalls : public BasicCallTable<ClientCall, AscendingMap<CallId, Clie
   // ---- cancels
   // True: from here on, the call awaits the answer to a cancel.
   bool Withdraw(CallId id, Withdrawal why);
-  void CancelRefused(CallId id, const std::string& why);
+  void CancelRefused(CallId id, const Refused& refused);
   void OnCancelRefused(std::uint64_t target, const std::string& why);
 
   // ---- searches through all calls

@@ -8,6 +8,8 @@
 #include <filesystem>
 #include <thread>
 
+#include "lockservice/client/client_io.h"
+#include "lockservice/client/members/verdicts_io.h"
 #include "lockservice/client/members_io.h"
 #include "lockservice/client/session_io.h"
 #include "lockservice/lockd/lockd.h"
@@ -16,6 +18,7 @@
 #include "sim/real/client_pace.h"
 #include "sim/real/os/memory.h"
 #include "sim/real/supervisor.h"
+#include "sim/real/verdict_judge.h"
 
 namespace paxos::sim::real {
 namespace {
@@ -59,6 +62,30 @@ bool InstallClusterFile() {
   return !error && SyncPath(kClusterFile) && SyncPath(".");
 }
 
+// A client that knows one server.
+class Monitor final : private locks::ClientEvents {
+ public:
+  explicit Monitor(const Server& server)
+      : loop_(runtime_, {.endpoints = {server.ClientAddress()}, .learns_endpoints = false}, *this) {
+  }
+
+  Result<ServerVerdict> Ask() {
+    result_.reset();
+    loop_.client().Status(net::Now(), seconds{3});
+    runtime_.RunUntil([this] { return result_.has_value(); }, seconds{5});
+    const auto* status = result_ ? std::get_if<locks::StatusResult>(&*result_) : nullptr;
+    if (status != nullptr && status->verdict) return *status->verdict;
+    return Status(ErrorCode::kUnavailable, loop_.last_trouble());
+  }
+
+ private:
+  void OnCompletion(const locks::Completion& completion) override { result_ = completion.result; }
+
+  net::Runtime runtime_;
+  std::optional<locks::CallResult> result_;
+  locks::ClientLoop loop_;
+};
+
 class LockServers final : public Deployment {
  public:
   explicit LockServers(World& world) : world_(world) {}
@@ -94,6 +121,8 @@ class LockServers final : public Deployment {
                                "--listen-client", "0.0.0.0:7201"});
     if (world_.plan.classes.Has(FaultClass::kReadLeases))
       words.insert(words.end(), {"--read-lease", "250ms"});
+    if (world_.has_small_ports)
+      words.insert(words.end(), {"--clients-max", std::to_string(kClientsOfASmallPort)});
     BeLockd(words);
   }
 
@@ -140,7 +169,17 @@ class LockServers final : public Deployment {
       if (!each.health || !each.health->is_ready || each.member.role != MemberRole::kVoter)
         return {ErrorCode::kUnavailable, TitleOf(each.member) + " is no ready voter"};
     }
+    for (const auto& [node, verdict] : locks::detail::AskVerdicts({}, *asked)) {
+      if (!verdict.reason.empty())
+        return {ErrorCode::kUnavailable, "node " + ShortText(node) + " is " + Describe(verdict)};
+    }
     return Status::Ok();
+  }
+
+  Result<Visit> VisitServer(const Server& server) const override {
+    const auto monitor = std::make_shared<Monitor>(server);
+    if (const Result<ServerVerdict> first = monitor->Ask(); !first) return first.error();
+    return Visit{[monitor] { return monitor->Ask(); }};
   }
 
   // The lock judges see each difference that matters.

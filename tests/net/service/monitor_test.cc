@@ -90,8 +90,9 @@ TEST_F(MonitorTest, AHostsSumsDoNotFallWhenAGroupEnds) {
 TEST(SummaryTest, StaysSmallWithAThousandGroupsAndShowsTheWorst) {
   detail::HostMetrics host;
   for (std::uint64_t i = 0; i < 1000; ++i) {
-    host.groups[std::to_string(i)] = {.facts = {.log_bytes = 1000 - i, .log_bytes_max = 2000},
-                                      .certificate_left = std::chrono::seconds{i + 5},
+    host.groups[std::to_string(i)] = {.facts = {{.log_bytes = 1000 - i,
+                                                 .health = {.log_bytes_max = 2000},
+                                                 .certificate_left = std::chrono::seconds{i + 5}}},
                                       .sessions = 2};
   }
   const std::string text = SummaryOfGroups(host, "");

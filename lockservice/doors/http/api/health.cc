@@ -24,7 +24,9 @@ void ReplyHealthy(Exchange& exchange) {
 std::string VerdictJson(const paxos::ServerVerdict& verdict) {
   JsonObject json;
   json.Text("state", ShortText(verdict.state)).Text("reason", verdict.reason);
-  return json.Text("next_step", verdict.next_step).Flag("ready", verdict.is_ready).Close();
+  json.Text("next_step", verdict.next_step).Flag("ready", verdict.is_ready);
+  if (!verdict.causes.empty()) json.Json("causes", paxos::ToJson(verdict.causes));
+  return json.Close();
 }
 
 std::string MemberJson(const Member& member, paxos::NodeId self, paxos::CommandIndex furthest) {

@@ -23,32 +23,32 @@ void AddServerMetrics(MetricsText& out, const ServerFacts& facts) {
   out.Counter("leader_changes_total", facts.leader_changes,
               "New leaders that this server has seen.");
   out.Gauge("native_connections", status.connections, "Connections at the native port.");
-  if (facts.certificate_left) {
-    out.Gauge("certificate_left_seconds", facts.certificate_left->count(),
-              "Time until this server's certificate expires.");
-  }
   if (facts.has_current_rules) {
     out.Gauge("rules_last_reload_successful", *facts.has_current_rules ? 1 : 0,
               "0 if the access file is wrong, so that older rules are in use.");
   }
 }
 
-paxos::service::detail::NodeFacts NodeFactsOf(const ServerFacts& facts, const Overview& overview) {
+// For an Overview of the program's own, whose facts lack the whole status.
+paxos::NodeStatus StatusOfParts(const ServerFacts& facts) {
   const StatusResult& status = facts.status;
-  return {.cluster = facts.cluster,
-          .name = status.name,
-          .verdict = facts.verdict(),
-          .is_leader = status.role == "leader",
-          .has_leader = status.leader.has_value(),
+  return {.role = status.role == "leader" ? paxos::NodeRole::kLeader : paxos::NodeRole::kFollower,
+          .leader = status.leader,
+          .log_bytes = status.log_bytes,
+          .health = {.name = status.name, .log_bytes_max = status.log_bytes_max},
           .read_lease = facts.read_lease,
           .damage = facts.damage,
           .comparison = facts.comparison,
-          .applied = status.applied,
-          .age = facts.age,
-          .log_bytes = status.log_bytes,
-          .log_bytes_max = status.log_bytes_max,
-          .member_role = facts.member_role,
-          .members = overview.membership()};
+          .verdict = facts.verdict(),
+          .applied_index = status.applied,
+          .state_age = facts.age,
+          .certificate_left = facts.certificate_left};
+}
+
+paxos::service::detail::NodeFacts NodeFactsOf(const ServerFacts& facts, const Overview& overview) {
+  paxos::NodeStatus status = facts.status.whole.value_or(StatusOfParts(facts));
+  status.health.name = facts.status.name;  // also while its log does not list it
+  return {std::move(status), facts.cluster, facts.member_role, overview.membership()};
 }
 
 void AddStateMetrics(MetricsText& out, const ServerFacts& facts) {

@@ -137,7 +137,7 @@ bool MayHaveMissedASwitch(Gateway& gateway) {
 
 // [C4] An outvoted server is ready only while it has to lead.
 bool IsUnfitMaster(const StatusResult& status) {
-  const bool is_outvoted = status.verdict && !status.verdict->is_ready &&
+  const bool is_outvoted = status.verdict && !paxos::detail::IsAtWork(*status.verdict) &&
                            status.verdict->state == paxos::ServerState::kDiffering;
   return !status.leader || status.role == "failed" || is_outvoted;
 }
