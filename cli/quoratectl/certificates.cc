@@ -3,9 +3,11 @@
 
 #include <map>
 #include <memory>
+#include <utility>
 
 #include "cli/quoratectl/quoratectl.h"
 #include "net/service/admin/authority_folder.h"
+#include "net/tls/certified.h"
 
 namespace paxos::cli {
 namespace {
@@ -48,15 +50,20 @@ int IssueAll(const Words& words, const CertificateWords& given) {
     if (name == "authority" || name.starts_with('.') || name.find('/') != std::string::npos)
       return Fail(ExitCode::kConfig,
                   "\"" + name + "\" cannot be the name of a folder beside the authority");
+    const bool is_in_certificate = request.holder == kHost || request.holder == kUser;
+    if (is_in_certificate && !net::IsCertifiableUser(name))
+      return Fail(ExitCode::kConfig, "no certificate can name \"" + Printable(name) +
+                                         "\": a name has up to 64 letters, digits and . _ - @, and "
+                                         "begins with a letter or a digit");
   }
-  if (!service::detail::IsThere(request.authority + "/ca.crt"))
-    Say("making a new authority in " + request.authority);
+  bool is_authority_new = !service::detail::IsThere(request.authority + "/ca.crt");
   boost::json::array all;
   std::string text;
   for (const std::string& name : given.names) {
     request.name = name;
     request.folder = given.folder + "/" + name;
     if (const Status issued = IssueCertificate(request); !issued.ok()) return FailWith(issued);
+    if (std::exchange(is_authority_new, false)) Say("made a new authority in " + request.authority);
     all.push_back(boost::json::object{{"name", AsUtf8(name)}, {"folder", AsUtf8(request.folder)}});
     text += "issued " + Printable(request.folder) + "\n";
   }

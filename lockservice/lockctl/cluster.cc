@@ -97,12 +97,17 @@ std::optional<CallResult> Cluster::OnceUpgraded(const std::function<CallId()>& s
   std::optional<CallResult> result = Wait(start());
   while (IsNotUpgraded(result) && Pause(give_up)) result = Wait(start());
   if (!IsNotUpgraded(result) || Now() < give_up) return result;
-  // A new cluster refuses with the same words, and only its verdict tells the two apart.
+  std::string& message = std::get<CallError>(*result).message;
+  message = WhyNotYet(message);
+  return result;
+}
+
+std::string Cluster::WhyNotYet(const std::string& refusal) {
   const std::optional<CallResult> told = Wait(client().Status(Now(), std::chrono::seconds{2}));
   const auto* status = told ? std::get_if<StatusResult>(&*told) : nullptr;
-  if (status != nullptr && status->verdict && status->verdict->Has(paxos::VerdictCause::kFounding))
-    std::get<CallError>(*result).message = status->verdict->reason;
-  return result;
+  const bool is_new =
+      status != nullptr && status->verdict && status->verdict->Has(paxos::VerdictCause::kFounding);
+  return is_new ? "the cluster is new, and refuses this: " + status->verdict->reason : refusal;
 }
 
 CallResult Cluster::Call(const Operation& operation) {

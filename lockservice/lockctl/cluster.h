@@ -67,6 +67,8 @@ class Cluster final : private ClientEvents {
   // Of the last read, if that was stale.
   [[nodiscard]] const std::optional<Staleness>& staleness() const { return staleness_; }
 
+  // A new cluster refuses like one with old servers. This is its verdict's reason, or `refusal`.
+  std::string WhyNotYet(const std::string& refusal);
   // Says what went wrong and what to do about it; the exit code for it.
   int Explain(const CallError& error);
   // "no leader answers at 10.0.0.1:7201, 10.0.0.2:7201 (last: ...)"

@@ -62,6 +62,11 @@ ExitCode Genesis(const GenesisFlags& flags) {
       Complain(node.error());
       return ExitCode::kUsage;
     }
+    if (node->name == "." || node->name == "..") {
+      Complain({paxos::ErrorCode::kInvalidArgument,
+                "--node " + text + ": the name must be fit to name the folder of its certificate"});
+      return ExitCode::kUsage;
+    }
     file.nodes.push_back(*std::move(node));
   }
   for (const std::string& text : flags.priorities) {

@@ -253,7 +253,7 @@ void TellOfBounds(const ServeFlags& flags, const RunPlan& plan) {
     return;
   spdlog::warn(
       "the doors of each server need up to six of these connections, and may find no room: raise "
-      "--clients-max and --clients-per-address-max to {} or more",
+      "--clients-max and --clients-per-address-max to {} or more, and ulimit -n if that is low",
       kRoomForDoors);
 }
 

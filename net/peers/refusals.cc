@@ -16,6 +16,12 @@ constexpr Duration kSecondOpinionAfter = std::chrono::seconds{2};
 // A node whose hello has only come late dials again, and has its link by then.
 constexpr Duration kLinkFollowsWithin = std::chrono::seconds{3};
 
+void UnlessLinkFollows(Runtime& runtime, Peer& peer, std::function<void()> warn) {
+  if (peer.late_warning != nullptr && peer.late_warning->is_set()) return;
+  peer.late_warning = std::make_unique<Timer>(runtime);
+  peer.late_warning->SetAfter(kLinkFollowsWithin, std::move(warn));
+}
+
 // [N1] One peer that remembers more than this disk holds, or saw another process with it, is
 // enough. That clusters differ is no news about who is wrong: then most peers must say so.
 bool IsAboutOurDisk(const Status& why) {
@@ -78,10 +84,13 @@ void Refusals::OnDialRefused(NodeId id, DialFailure how, const Status& why) {
 }
 
 // A healthy peer resets one connection as it stops, or as it ends its start (net/starting.h). So a
-// reason is told only when a second dial fails for it.
+// reason is told only when a second dial fails for it. A new group starts on one host after the
+// other, which gets more time.
 void Refusals::OnDialUnanswered(NodeId id, const Status& why) {
-  const bool is_first = table_.peers.at(id).failed_dials.Hear(Now(), why.ToString());
-  if (!is_first) NoteTrouble(id, why);
+  Peer& peer = table_.peers.at(id);
+  if (peer.failed_dials.Hear(Now(), why.ToString())) return;
+  if (why.reason() != ErrorReason::kNoSuchGroup) return NoteTrouble(id, why);
+  UnlessLinkFollows(runtime_, peer, [this, id, why] { NoteTrouble(id, why); });
 }
 
 // [N1] A node that is not listed has a say only if it knows of newer members: this disk may have
@@ -112,10 +121,7 @@ void Refusals::NoteRefusal(NodeId id, const Status& why) {
 
 void Refusals::NoteRefusalUnlessLinkFollows(NodeId id, const Status& why) {
   ++stats_.hellos_refused;
-  std::unique_ptr<Timer>& warning = table_.peers.at(id).late_warning;
-  if (warning != nullptr && warning->is_set()) return;
-  warning = std::make_unique<Timer>(runtime_);
-  warning->SetAfter(kLinkFollowsWithin, [this, id, why] { Tell(id, why); });
+  UnlessLinkFollows(runtime_, table_.peers.at(id), [this, id, why] { Tell(id, why); });
 }
 
 void Refusals::Tell(NodeId id, const Status& why) {

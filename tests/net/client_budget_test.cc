@@ -1,8 +1,11 @@
 #include "net/client_budget.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
+#include <unistd.h>
 
 #include "net/runtime.h"
+#include "net/streams/listening_socket.h"
 
 namespace paxos::net::detail::client_budget_test {
 
@@ -73,6 +76,38 @@ TEST_F(ClientMemoryTest, OneThatHasReadMeanwhileIsSpared) {
   second_.Hold(7 * kMebibyte, 7 * kMebibyte);
   EXPECT_TRUE(FitsAgain());
   EXPECT_TRUE(first_.why.ok() && second_.why.ok());
+}
+
+TEST_F(ClientMemoryTest, OnlyReadingCountsAsProgress) {
+  first_.Hold(10 * kMebibyte, 9 * kMebibyte);
+  second_.Hold(9 * kMebibyte, 8 * kMebibyte);
+  third_.Hold(4 * kMebibyte, 4 * kMebibyte);
+  first_.Hold(10 * kMebibyte, 10 * kMebibyte);
+  second_.Hold(9 * kMebibyte, 7 * kMebibyte);
+  EXPECT_TRUE(FitsAgain());
+  EXPECT_EQ(first_.why.code(), ErrorCode::kOverloaded);
+  EXPECT_EQ(second_.why, Status::Ok());
+}
+
+TEST(ClientsPlacesTest, APortWithReservedPlacesHasRoomThoughTheProcessHasNone) {
+  Runtime runtime;
+  const auto room_with = [&](std::size_t reserved) {
+    return ListeningSocket(runtime,
+                           {.connections_max = 9, .is_for_clients = true, .reserved = reserved})
+        .CheckRoom()
+        .code();
+  };
+  const ServersShare server;
+  rlimit before{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &before), 0);
+  const int lowest_free = ::dup(STDERR_FILENO);
+  ::close(lowest_free);
+  const rlimit few{static_cast<rlim_t>(lowest_free) + 2, before.rlim_max};
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &few), 0);
+  EXPECT_FALSE(TakeClientsPlace(lowest_free, false));
+  EXPECT_EQ(room_with(0), ErrorCode::kOverloaded);
+  EXPECT_EQ(room_with(1), ErrorCode::kOk);
+  EXPECT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
 }
 
 TEST_F(ClientMemoryTest, FarBeyondTheBudgetOnlyModestOnesMayGrow) {

@@ -145,6 +145,8 @@ int FailWith(const Settings& settings, const paxos::Status& why) {
   if (why.code() == paxos::ErrorCode::kNotPermitted) return Fail(ExitCodeOf(why), why.ToString());
   if (why.reason() == paxos::ErrorReason::kSessionForbidden)
     return Fail(ExitCode::kNotPermitted, why.message());
+  if (why.reason() == paxos::ErrorReason::kOldServers)
+    return Fail(ExitCodeOf(why), Cluster(settings).WhyNotYet(why.message()));
   const bool is_mistake = why.code() == paxos::ErrorCode::kInvalidArgument;
   return Fail(is_mistake ? ExitCode::kUsage : ExitCodeOf(why), why.message());
 }

@@ -165,7 +165,7 @@ Acquisition TakeLock(Cluster& cluster, const AcquireFlags& flags, Instant deadli
         LockWait(cluster, flags, deadline).For(RequestLock(cluster.client(), flags, deadline));
     if (!acquisition.is_too_early) return acquisition;
   } while (cluster.Pause(give_up));
-  return Ungranted(Fail(ExitCode::kTryLater, std::string(kNotUpgraded)));
+  return Ungranted(Fail(ExitCode::kTryLater, cluster.WhyNotYet(std::string(kNotUpgraded))));
 }
 
 // S18: until this, the grant would end with its session.

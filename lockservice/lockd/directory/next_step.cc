@@ -166,7 +166,8 @@ class Adviser {
       Say("Keep this server running, since other voters are down or behind: " + down +
           ". See `lockctl status`.");
     } else if (!verdict_) {
-      Say("Only the server knows its verdict. Name it in --endpoints, or see `lockctl status`. To "
+      Say("Only the server knows its verdict. Name it in --endpoints. If you have, `lockctl "
+          "status` says why it gives no answer. To "
           "have its log checked, stop the server while a majority serves without it, and ask "
           "again.");
     } else if (verdict_->reason.empty()) {

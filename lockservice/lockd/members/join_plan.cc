@@ -247,16 +247,20 @@ std::string AddCommand(const JoinFile& joiner) {
   const ClusterNode& self = joiner.self;
   const ClusterNode* old = ReplacedBy(joiner);
   std::string command = "lockctl member ";
+  std::string names = " " + self.name;
   if (joiner.is_read_replica) {
     if (old != nullptr) command += "remove " + ShortText(old->id) + " && lockctl member ";
-    command += "add --read-replica ";
+    command += "add --read-replica";
   } else {
-    command += old == nullptr ? "add " : "replace " + ShellWord(old->name) + " ";
+    command += old == nullptr ? "add" : "replace";
+    if (old != nullptr) names = " " + ShellWord(old->name) + names;
   }
-  command += self.name + " --node " + ShortText(self.id) + " --peer " +
-             ShellWord(ShortText(self.peer)) + " --client " + ShellWord(ShortText(self.client));
-  return joiner.priority == 0 ? command
-                              : command + " --priority " + std::to_string(joiner.priority);
+  std::string options = " --node " + ShortText(self.id) + " --peer " +
+                        ShellWord(ShortText(self.peer)) + " --client " +
+                        ShellWord(ShortText(self.client));
+  if (joiner.priority != 0) options += " --priority " + std::to_string(joiner.priority);
+  const bool looks_like_option = names.find(" -") != std::string::npos;
+  return command + (looks_like_option ? options + " --" + names : names + options);
 }
 
 }  // namespace lockservice

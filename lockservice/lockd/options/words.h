@@ -34,6 +34,7 @@ inline std::string WhyNoFile(const std::string& word) {
 }
 
 inline std::string WhyNoName(const std::string& word) {
+  if (word == "." || word == "..") return "must be fit to name the folder of its certificate";
   return IsNodeName(word) ? "" : "must be 1 to 64 letters, digits, '-', '_' or '.'";
 }
 

@@ -214,9 +214,10 @@ void OperatorReport::TellTrouble() {
   if (std::exchange(told_verdict_, verdict) == verdict) return;
   if (verdict.reason.empty())
     return log_(Severity::kInfo, "this server is well again" + LogTagOf(verdict));
-  log_(Severity::kWarning, (health.no_progress.empty() ? "this server needs attention: "
-                                                       : "this server makes no progress: ") +
-                               paxos::detail::ReasonAndStep(verdict) + LogTagOf(verdict));
+  const bool goes_on = health.no_progress.empty() || verdict.Has(VerdictCause::kOnlyBarred);
+  log_(Severity::kWarning,
+       (goes_on ? "this server needs attention: " : "this server makes no progress: ") +
+           paxos::detail::ReasonAndStep(verdict) + LogTagOf(verdict));
 }
 
 void OperatorReport::TellSlowTurn(const net::SlowTurn& turn) {

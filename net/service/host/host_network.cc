@@ -78,6 +78,10 @@ Status HostNetwork::LoadCertificate(CertificateWatch::ListGroups groups) {
     const auto damaged = net::Tls::Load(options_.tls);
     if (!damaged)
       log_(Severity::kError, "this host has no certificate: " + damaged.error().message());
+  } else if (options_.make_machine && (!found || found->groups.empty())) {
+    log_(Severity::kWarning, "this host has no certificate of its own in " + options_.tls +
+                                 ", so quoratectl cannot manage it: issue one with `quoratectl "
+                                 "certs host`, and restart");
   }
   const net::Certified who = found.value_or(net::Certified{});
   if (who.groups.empty()) return Status::Ok();
