@@ -44,6 +44,14 @@ class Crowd {
   std::vector<int> sockets_;
 };
 
+// Such a server cannot know yet what its clients know: that a certificate has expired. Nor may it
+// take their word, or one client with a wrong clock would take every server out of service.
+bool IsClockBehind(const Server& server) {
+  const os::Machine& machine = *server.machine;
+  const Duration theirs = machine.clock.Read(World::now()).time_since_epoch() + machine.epoch;
+  return theirs + seconds{1} < std::chrono::system_clock::now().time_since_epoch();
+}
+
 // After a while, so that the verdict had the time to follow.
 void Compare(World& world, const Deployment& deployment, const Server& server, const Visit& old,
              const std::string& trouble) {
@@ -54,6 +62,7 @@ void Compare(World& world, const Deployment& deployment, const Server& server, c
                                      " answers no older client: " + verdict.error().message());
   const Result<Visit> fresh = deployment.VisitServer(server);
   if (!verdict->is_ready || fresh) return;
+  if (verdict->Has(VerdictCause::kCertificateExpiry) && IsClockBehind(server)) return;
   world.Fail("VERDICT", "since " + trouble + ", " + server.name() + " serves no new client (" +
                             fresh.error().message() + "), but it is " + Describe(*verdict));
 }
