@@ -53,6 +53,8 @@ void Availability::CheckClient(const ClientUnit& client) {
   for (std::size_t i = 0; i < world_.groups.size(); ++i) {
     const Group& group = world_.groups[i];
     if (!MustServe(group)) continue;
+    // A host relays only for its own groups.
+    if (world_.only_reached != nullptr && world_.only_reached->lacks.test(i)) continue;
     const bool is_shrinking =
         group.shrunk_since && group.called_at < *group.shrunk_since + kRemoves;
     is_overdue_ = is_overdue_ || (is_shrinking && std::ranges::any_of(world_.servers, IsImpaired));

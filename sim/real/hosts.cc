@@ -38,8 +38,12 @@ class Hosts final : public MachineDeployment {
     if (!opened) return ExitCodeOf(opened.error());
     service::Host& host = **opened;
     const std::jthread monitor([&](const std::stop_token& stop) {
-      for (; !stop.stop_requested(); std::this_thread::sleep_for(milliseconds{250}))
-        OnVerdicts(server, host.verdicts());
+      for (; !stop.stop_requested(); std::this_thread::sleep_for(milliseconds{250})) {
+        const auto verdicts = host.verdicts();
+        OnVerdicts(server, verdicts);
+        for (std::size_t group = 0; group < groups(); ++group)
+          server.lacks.set(group, !verdicts.contains(NameOf(group)));
+      }
     });
     return ExitCodeOf(host.Wait());
   }

@@ -322,10 +322,11 @@ void Injector::HideFromClients(const Server& server, const Fault& fault) {
        fault.lasts);
   world_.Hit(RealMark::kHiddenFromClients);
   ++world_.hidings;
+  if (hides_others) world_.only_reached = &server;
   for (os::Link* link : links) link->rejects = fault.Pick(3, 2) == 0;
   for (os::Link* link : links) ++link->cuts;
   After(fault.lasts, [this, links] {
-    --world_.hidings;
+    if (--world_.hidings == 0) world_.only_reached = nullptr;
     for (os::Link* link : links) --link->cuts;
   });
 }

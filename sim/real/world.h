@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <bitset>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -44,6 +45,8 @@ struct Server : Unit {
   // Its disk has lost what no peer has. Its replicas may end, and the operator replaces them.
   bool is_damaged = false;
   bool may_find_damage = false;  // at some time, its disk has lost a block or has answered EIO
+
+  std::bitset<8> lacks{};  // the groups of which this host has no replica, as it has said last
 
   bool is_stopping = false;   // it was sent SIGTERM
   bool is_ready = false;      // all its replicas are, as it has said last
@@ -113,6 +116,7 @@ struct World {
   std::vector<Group> groups;
   Server* last_leader = nullptr;  // that has begun to lead some group
   int hidings = 0;  // faults that keep the clients from some servers, but not from all
+  const Server* only_reached = nullptr;  // if such a fault leaves them no other
   bool is_founded = false;
   bool is_rush = false;  // all clients are busy
   bool have_faults_ended = false;
