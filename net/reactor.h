@@ -12,11 +12,22 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <system_error>
 
 #include "net/deputy.h"
 #include "net/inbox.h"
 
 namespace paxos::net::detail {
+
+// For making an event loop. Asio's exceptions are not the standard's, which our callers catch.
+template <class Function>
+auto WithStandardErrors(Function function) {
+  try {
+    return function();
+  } catch (const boost::system::system_error& error) {
+    throw std::system_error(error.code().value(), std::system_category(), "event loop");
+  }
+}
 
 // For the one thread that has the turns at that moment, unless a call says otherwise.
 class Reactor {

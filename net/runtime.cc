@@ -35,16 +35,6 @@ constexpr Duration kSlowTurn = std::chrono::milliseconds{200};
 // time, the program's own among them. So from this many on, a crowd may still be waiting.
 constexpr std::size_t kHostedCrowd = 16;
 
-// Asio's exceptions are not the standard's, which the header promises.
-template <class Function>
-auto WithStandardErrors(Function function) {
-  try {
-    return function();
-  } catch (const boost::system::system_error& error) {
-    throw std::system_error(error.code().value(), std::system_category(), "event loop");
-  }
-}
-
 }  // namespace
 
 std::uint64_t DrawFromSystem() {
@@ -349,9 +339,9 @@ void Timer::Cancel() {
 // ---- the public face ------------------------------------------------------------------------
 
 Runtime::Runtime(const RuntimeOptions& options)
-    : state_(WithStandardErrors([&] { return std::make_unique<State>(options); })) {}
+    : state_(detail::WithStandardErrors([&] { return std::make_unique<State>(options); })) {}
 Runtime::Runtime(boost::asio::io_context& io, const RuntimeOptions& options)
-    : state_(WithStandardErrors([&] { return std::make_unique<State>(io, options); })) {}
+    : state_(detail::WithStandardErrors([&] { return std::make_unique<State>(io, options); })) {}
 Runtime::~Runtime() = default;
 
 // What was queued outside of any turn leaves first.

@@ -166,7 +166,8 @@ class SharedReactor::Passes final : private Reactor::Turns {
 };
 
 SharedReactor::SharedReactor(Pool turn_pool, Duration patience)
-    : passes_(std::make_unique<Passes>(std::move(turn_pool), patience)) {
+    : passes_(WithStandardErrors(
+          [&] { return std::make_unique<Passes>(std::move(turn_pool), patience); })) {
   boost::asio::use_service<Registration>(io()).reactor = this;
 }
 

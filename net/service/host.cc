@@ -1,7 +1,6 @@
 #include "net/service/host.h"
 
 #include <algorithm>
-#include <boost/system/system_error.hpp>
 #include <csignal>
 #include <optional>
 #include <system_error>
@@ -237,9 +236,6 @@ Result<std::unique_ptr<Host>> Host::Open(const HostOptions& options) {
     return std::unique_ptr<Host>(new Host(std::move(running)));
   } catch (const std::system_error& error) {
     return detail::StatusOfShortage("start the host", error);
-  } catch (const boost::system::system_error& error) {  // of a reactor
-    return detail::StatusOfShortage("start the host",
-                                    {error.code().value(), std::system_category(), "event loop"});
   }
 }
 
