@@ -432,6 +432,10 @@ if(QUORATE_PROGRAMS)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/groups_page_test $<TARGET_FILE:shards> $<TARGET_FILE:quoratectl>)
   set_tests_properties(EmbedTest.X1_TheStoreOfTheManualGrowsAndShrinksUnderLoad PROPERTIES
     LABELS process TIMEOUT 1200 RUN_SERIAL ON)
+  add_test(NAME RealHostsTest.AFleetOfRelease05IsUpgradedAndRestored
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/hosts/upgrade_test $<TARGET_FILE:shards> $<TARGET_FILE:quoratectl>)
+  set_tests_properties(RealHostsTest.AFleetOfRelease05IsUpgradedAndRestored PROPERTIES
+    LABELS strikes TIMEOUT 3600 RUN_SERIAL ON SKIP_RETURN_CODE 77)
   add_test(NAME EmbedTest.QuoratectlHasTheHabitsOfLockctl COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/quoratectl_test
     $<TARGET_FILE:quoratectl> $<TARGET_FILE:store> $<TARGET_FILE:shards>)
   set_tests_properties(EmbedTest.QuoratectlHasTheHabitsOfLockctl PROPERTIES LABELS process)

@@ -16,8 +16,8 @@ constexpr CommandHelp kCreateHelp = {
     .usage = "GROUP... [--on HOST,...] [--replicas N]",
     .text =
         R"(Founds each group on the hosts that have the fewest replicas, and waits until it serves. A group
-that exists stays where it is. Give the addresses of all hosts, so that no existing group is
-overlooked.)",
+that exists stays where it is, and one that is lost is refused: restore it, or delete it first.
+Give the addresses of all hosts, which are one fleet from then on.)",
     .examples = R"(quoratectl create shard-{0..99}
 quoratectl create meta --on a,b,c,d,e --replicas 5)",
     .exit_codes = kChangeCodes,
@@ -29,10 +29,38 @@ constexpr CommandHelp kAbandonHelp = {
     .usage = "GROUP [--lost]",
     .text =
         R"(A new group waits for all its founders. If one is gone for good, this sets the other replicas
-aside. A group that may have served takes --lost, and must have no majority. The name cannot be
-used again.)",
+aside. A group that may have served takes --lost, and must have no majority. The name can then be
+created or restored.)",
     .examples = "quoratectl abandon shard-7",
     .exit_codes = kChangeCodes,
+};
+
+constexpr CommandHelp kDeleteHelp = {
+    .name = "delete",
+    .summary = "End whole groups",
+    .usage = "GROUP... [--instance ID]",
+    .text =
+        R"(The groups stop serving, and their directories are set aside until erase. Hosts that are down do
+the same when they are back. The names can then be created or restored. If two groups have one
+name, status shows their instances.)",
+    .examples = R"(quoratectl delete shard-7
+quoratectl delete shard-7 --instance 3f09a1c4)",
+    .exit_codes = kChangeCodes,
+};
+
+constexpr CommandHelp kRetireHelp = {
+    .name = "retire",
+    .summary = "Make the certificates of a host or a user open nothing",
+    .usage = "host|user NAME",
+    .text =
+        R"(All hosts refuse each certificate with that name, and end its connections. This cannot be undone,
+and the name cannot be used again. Drain a host first. It takes a certificate of admin that names
+all groups. Hosts that are down are told by the others when they are back.)",
+    .examples = R"(quoratectl retire host c
+quoratectl retire user shop)",
+    .exit_codes =
+        R"(0 done; 1 refused; 69 no server answers; 75 done, but some host has yet to be told; 76 a host's
+program is too old; 77 no permission; 78 wrong name)",
 };
 
 constexpr CommandHelp kHandoverHelp = {
@@ -94,7 +122,8 @@ constexpr CommandHelp kDrainHelp = {
     .usage = "HOST [--to HOST,...]",
     .text =
         R"(Each replica goes to the host that has the fewest, so no group shrinks. The host may be dead.
-When this has ended with 0, the host can be switched off for good.)",
+Other commands give it nothing meanwhile. When this has ended with 0, the host can be switched
+off for good.)",
     .examples = R"(quoratectl drain c)",
     .exit_codes = kChangeCodes,
 };
@@ -117,7 +146,7 @@ constexpr CommandHelp kRepairHelp = {
     .text =
         R"(Each replica of this running host that is missing, has failed, has forked or differs joins anew,
 if its group has a majority without it. Its old directory is set aside, as is that of a group
-which no longer lists the host. If the host has new addresses, its groups are told.)",
+which no longer lists the host. If the host has new addresses, its groups store them.)",
     .examples = R"(quoratectl repair c)",
     .exit_codes = kChangeCodes,
 };
@@ -128,7 +157,7 @@ constexpr CommandHelp kEraseHelp = {
     .usage = "HOST",
     .text =
         R"(This is the only command that erases data. It touches no replica that is in use, and keeps the
-directories of a group that has no majority.)",
+directories of a group that has no majority, unless that was deleted.)",
     .examples = R"(quoratectl erase c)",
     .exit_codes = kChangeCodes,
 };
@@ -137,16 +166,6 @@ int PrintSentence(const Words& words, const Result<std::string>& sentence) {
   if (!sentence) return FailWith(sentence.error());
   return Print(words, boost::json::object{{"outcome", AsUtf8(*sentence)}},
                WithoutControls(*sentence) + "\n");
-}
-
-int PrintGroups(const Words& words, const std::string& verb,
-                const Result<AdminClient::Names>& groups) {
-  if (!groups) return FailWith(groups.error());
-  return Print(words,
-               boost::json::object{{verb, boost::json::array(groups->begin(), groups->end())}},
-               groups->empty() ? "nothing was left to do\n"
-                               : verb + (verb == "erased" ? " the old directories of " : " ") +
-                                     Counted(groups->size(), "group") + "\n");
 }
 
 int PrintMoves(const Words& words, const std::string& verb,
@@ -180,6 +199,14 @@ void AddFoundingCommands(AdminCommands& commands, Words& words) {
                             "Its majority is gone for good, and its data is restored or not needed",
                             [&words] { words.loss = AdminClient::Loss::kMajority; });
   abandon.AddOperand("GROUP", "The group", NameInto(words.group));
+
+  AdminCommand& deletion = AddCommand(commands, kDeleteHelp, [&](AdminClient& admin) {
+    return PrintGroups(words, "deleted", admin.Delete(words.groups, words.instance));
+  });
+  deletion.AddOperand("GROUP", "The group", NamesInto(words.groups));
+  deletion.RepeatsLastOperand();
+  deletion.options().Add("--instance", "Of two groups with the name, the one to end",
+                         NameInto(words.instance));
 }
 
 void AddGroupCommands(AdminCommands& commands, Words& words) {
@@ -240,9 +267,27 @@ void AddHostCommands(AdminCommands& commands, Words& words) {
       })
       .Add("--even-if-lost", "Groups to erase although no majority of theirs answers",
            NamesInto(words.groups));
+
+  const auto kind = std::make_shared<std::string>();
+  AdminCommand& retire = AddCommand(commands, kRetireHelp, [&words, kind](AdminClient& admin) {
+    return PrintSentence(
+        words, *kind == "host" ? admin.RetireHost(words.host) : admin.RetireUser(words.host));
+  });
+  retire.AddOperand("KIND", "host or user", ChoiceInto(*kind, {"host", "user"}));
+  retire.AddOperand("NAME", "As in its certificate", NameInto(words.host));
 }
 
 }  // namespace
+
+int PrintGroups(const Words& words, const std::string& verb,
+                const Result<AdminClient::Names>& groups) {
+  if (!groups) return FailWith(groups.error());
+  return Print(words,
+               boost::json::object{{verb, boost::json::array(groups->begin(), groups->end())}},
+               groups->empty() ? "nothing was left to do\n"
+                               : verb + (verb == "erased" ? " the old directories of " : " ") +
+                                     Counted(groups->size(), "group") + "\n");
+}
 
 void AddChangingCommands(AdminCommands& commands, Words& words) {
   AddFoundingCommands(commands, words);

@@ -1,13 +1,12 @@
-// verify and backup: the commands that have servers write their states down.
-#include <algorithm>
-#include <filesystem>
+// verify, backup and restore: the commands that are about the states of groups.
+#include <charconv>
 #include <map>
+#include <memory>
 #include <mutex>
 
 #include "cli/quoratectl/quoratectl.h"
 #include "net/service/admin.h"
-#include "net/service/fleet/tasks.h"
-#include "net/service/host/directory.h"
+#include "net/service/fleet/backups.h"
 
 namespace paxos::cli {
 namespace {
@@ -21,8 +20,9 @@ constexpr CommandHelp kVerifyHelp = {
 on meanwhile. A member that differs is named, and is not stopped.)",
     .examples = R"(quoratectl verify)",
     .exit_codes =
-        R"(0 all are the same; 65 a state differs, or a log has forked; 69 no server answers; 75 none
-differs, but not all took part; 77 no permission; 78 such machines cannot be compared)",
+        R"(0 all are the same; 65 a state differs, a log has forked, a group is lost, or two have one name;
+69 no server answers; 75 none differs, but not all took part; 77 no permission; 78 such machines
+cannot be compared)",
 };
 
 constexpr CommandHelp kBackupHelp = {
@@ -32,55 +32,49 @@ constexpr CommandHelp kBackupHelp = {
     .text =
         R"(For all groups of hosts, PATH is a folder that gets a file GROUP.backup for each. Otherwise it
 is the file, or an existing folder. Each file has every call that was answered before, and
-replaces an older one only when it is whole. The groups are not saved at one moment.)",
+replaces an older one only when it is whole, and of the same group. A list of the groups is written
+beside them. The groups are not saved at one moment.)",
     .examples = R"(quoratectl backup --to backups/monday
 quoratectl backup shard-7 --to shard-7.backup)",
     .exit_codes =
-        R"(0 all are saved; 66 no such group; 69 no server answers; 74 a file cannot be written; 75 some
-group has no majority, or may be hidden on hosts that do not answer; 77 no permission)",
+        R"(0 all are saved; 1 a file is of another group of that name; 65 a group is lost, or two have one
+name; 66 no such group; 69 no server answers; 74 a file cannot be written; 75 some group has no
+majority, or may be hidden on hosts that do not answer; 77 no permission)",
 };
 
-Status CheckNoneIsMissed(const Survey& survey) {
-  for (const service::HostInfo& host : survey.hosts) {
-    if (!host.trouble.ok() && !survey.groups.contains(""))
-      Say(host.address + " does not answer, so any group that only it has is left out");
-  }
-  Status whole = service::detail::CheckNoGroupIsMissed(survey);
-  if (whole.ok() && survey.groups.empty())
-    return {ErrorCode::kNotFound, "these hosts have no groups"};
-  return whole;
-}
-
-// `results` gets an entry for each group that has succeeded.
-template <class T, class Work>
-Status ForEachGroup(const AdminClient& admin, const Words& words, std::map<std::string, T>& results,
-                    const Work& work) {
-  const Result<Survey> survey = SurveyOfGroups(admin, words);
-  if (!survey) return survey.error();
-  std::mutex mutex;
-  const auto run = [&](const std::string& group) {
-    const auto options = admin.OptionsOf(*survey, group);
-    const Result<T> result = options ? work(*options, group) : options.error();
-    if (!result) return result.error();
-    const std::lock_guard lock(mutex);
-    results[group] = *result;
-    return Status::Ok();
-  };
-  std::vector<service::detail::GroupTask> tasks;
-  for (const auto& [name, group] : survey->groups) {
-    tasks.push_back({name.empty() ? "the cluster" : name, std::bind_front(run, name),
-                     group.leader.empty() ? service::detail::kLeaderlessRisk : ""});
-  }
-  const Status done =
-      RunTasks(tasks, [](service::Severity /*severity*/, const std::string& line) { Say(line); });
-  return done.ok() && words.group.empty() ? CheckNoneIsMissed(*survey) : done;
-}
+constexpr CommandHelp kRestoreHelp = {
+    .name = "restore",
+    .summary = "Bring lost groups back from a backup, under their names",
+    .usage = "PATH [GROUP...] [--gone HOST,...] [--on HOST,...]",
+    .text =
+        R"(Founds each lost group of the backup anew, on hosts that run, new or old. Groups that are not
+lost stay as they are: to take one back to its backup, delete it first. Clients need no change,
+but their sessions end. What is left of the old groups is set aside, also on hosts that come back.
+The old groups must be stopped, so each host must answer or be named with --gone.)",
+    .examples = R"(quoratectl restore backups/monday
+quoratectl restore backups/monday shard-7
+quoratectl restore backups/monday --gone a,b,c
+quoratectl restore backups/monday --copy)",
+    .exit_codes =
+        R"(0 all serve; 1 refused; 65 a file is damaged, or a lost group has none; 66 no such file; 69 no
+server answers; 75 a host is missing; 76 a host's program is too old; 77 no permission)",
+};
 
 int VerifyGroups(const AdminClient& admin, const Words& words) {
+  const Result<Survey> survey = admin.TakeSurvey();
+  if (!survey) return FailWith(survey.error());
   std::map<std::string, StateComparison> comparisons;
-  Status status = ForEachGroup(
-      admin, words, comparisons,
-      [](const auto& options, const auto& /*group*/) { return service::Verify(options); });
+  std::mutex mutex;
+  const auto verify = [&](const std::string& group, const service::ClientOptions& options) {
+    const Result<StateComparison> comparison = service::Verify(options);
+    if (!comparison) return comparison.error();
+    const std::lock_guard lock(mutex);
+    comparisons[group] = *comparison;
+    return Status::Ok();
+  };
+  Status status = service::detail::ForEachGroup(
+      admin, *survey, words.group, verify,
+      [](service::Severity /*severity*/, const std::string& line) { Say(line); });
   if (comparisons.empty()) return FailWith(status);
   boost::json::array all;
   std::string text;
@@ -104,35 +98,54 @@ int VerifyGroups(const AdminClient& admin, const Words& words) {
 }
 
 int BackUpGroups(const AdminClient& admin, const Words& words) {
-  std::error_code ignored;  // Backup says why it cannot write
-  const bool is_folder = std::filesystem::is_directory(words.to, ignored);
-  const auto file_of = [&](const std::string& group) {
-    // A lone cluster may have any name.
-    const std::string name = service::detail::CheckGroupName(group).ok() ? group : "cluster";
-    return is_folder || group != words.group ? words.to + "/" + name + ".backup" : words.to;
-  };
-  std::once_flag once;
-  Status folder;
-  std::map<std::string, service::BackupInfo> backups;
-  const Status status =
-      ForEachGroup(admin, words, backups, [&](const auto& options, const std::string& group) {
-        if (file_of(group) != words.to && !is_folder)
-          std::call_once(once, [&] { folder = service::detail::MakeIfMissing(words.to); });
-        return folder.ok() ? service::Backup(options, file_of(group)) : folder;
-      });
+  const auto [backups, status] = admin.BackUp(words.to, words.group);
   if (backups.empty()) return FailWith(status);
   boost::json::array all;
   std::vector<std::vector<std::string>> rows{{"FILE", "BYTES", "TAG"}};
-  for (const auto& [group, backup] : backups) {
+  for (const auto& [group, file] : backups) {
+    const service::BackupInfo& backup = file.info;
     all.push_back(boost::json::object{{"group", AsUtf8(group)},
-                                      {"file", AsUtf8(file_of(group))},
+                                      {"file", AsUtf8(file.path)},
                                       {"bytes", backup.bytes},
                                       {"last_index", backup.last_index.value()},
                                       {"tag", backup.tag}});
-    rows.push_back({Printable(file_of(group)), std::to_string(backup.bytes), backup.tag});
+    rows.push_back({Printable(file.path), std::to_string(backup.bytes), backup.tag});
   }
   Print(words, boost::json::object{{"backups", all}}, Table(rows));
   return status.ok() ? 0 : FailWith(status);
+}
+
+Reader EpochInto(std::uint64_t& epoch) {
+  return [&epoch](const std::string& word) -> Status {
+    const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), epoch);
+    if (error == std::errc{} && end == word.data() + word.size() && epoch > 0) return Status::Ok();
+    return {ErrorCode::kInvalidArgument, "it takes a number above 0"};
+  };
+}
+
+void AddRestoreCommand(AdminCommands& commands, Words& words) {
+  const auto wish = std::make_shared<service::Restoration>();
+  const auto replicas = std::make_shared<std::uint32_t>(0);
+  AdminCommand& restore =
+      AddCommand(commands, kRestoreHelp, [&words, wish, replicas](AdminClient& admin) {
+        wish->replicas = *replicas;
+        return PrintGroups(words, "restored", admin.Restore(*wish));
+      });
+  restore.AddOperand("PATH", "The folder that backup has written, or one file",
+                     NameInto(wish->path));
+  restore.AddOptionalOperand("GROUP", "Only these groups", NamesInto(wish->groups));
+  restore.RepeatsLastOperand();
+  Options& options = restore.options();
+  options.Add("--gone", "Hosts that do not answer, and that you know to be stopped",
+              NamesInto(wish->gone));
+  options.Add("--on", "The hosts to choose from (default: all that are not drained)",
+              NamesInto(wish->hosts));
+  options.Add("--replicas", "Voters of each group (default: as many as it had)",
+              CountInto(*replicas, kVotersMax));
+  options.AddFlag("--copy", "Make a copy on other hosts, and leave the backup's fleet alone",
+                  [wish] { wish->is_copy = true; });
+  options.Add("--epoch", "Fences go on from a million times this (default: seconds since 1970)",
+              EpochInto(wish->epoch));
 }
 
 }  // namespace
@@ -145,6 +158,7 @@ void AddDataCommands(AdminCommands& commands, Words& words) {
                                     [&](AdminClient& admin) { return BackUpGroups(admin, words); });
   backup.AddOptionalOperand("GROUP", "Only this group", NameInto(words.group));
   backup.options().AddRequired("--to", "The folder or the file", NameInto(words.to));
+  AddRestoreCommand(commands, words);
 }
 
 }  // namespace paxos::cli

@@ -19,9 +19,10 @@ Examples:
   quoratectl status
 
 A command names a goal, so run it again if it was interrupted. Progress goes to stderr.
-Exit codes: 0; 1 refused; 64 usage; 65 states differ; 66 no such group, host or member;
-69 no server answers; 74 a file or disk failed; 75 a host or a majority is missing, try later;
-76 a host's program is too old; 77 no permission; 78 wrong name, or a host has no factory.
+Exit codes: 0; 1 refused; 64 usage; 65 states differ, a group is lost, or two have one name;
+66 no such group, host or member; 69 no server answers; 74 a file or disk failed; 75 a host or a
+majority is missing, try later; 76 a host's program is too old; 77 no permission; 78 wrong name,
+or a host has no factory.
 )help";
 
 constexpr ProgramHelp kQuoratectlHelp = {
@@ -141,8 +142,12 @@ Result<Survey> SurveyOfGroups(const AdminClient& admin, const Words& words) {
       std::ranges::any_of(survey->hosts, [](const auto& host) { return host.hidden > 0; }))
     Say("groups that the certificate does not name are left out");
   if (!survey || words.group.empty()) return survey;
-  if (const auto found = admin.OptionsOf(*survey, words.group); !found) return found.error();
-  std::erase_if(survey->groups, [&](const auto& each) { return each.first != words.group; });
+  if (const auto found = admin.OptionsOf(*survey, words.group);
+      !found && !survey->mismatches.contains(words.group))
+    return found.error();
+  const auto is_another = [&](const auto& each) { return each.first != words.group; };
+  std::erase_if(survey->groups, is_another);
+  std::erase_if(survey->mismatches, is_another);
   return survey;
 }
 

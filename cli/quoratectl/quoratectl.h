@@ -27,6 +27,7 @@ struct Words {
 
   std::string group{};
   std::string host{};
+  std::string instance{};
   std::string from{};
   std::string to{};
   std::vector<std::string> groups{};
@@ -57,8 +58,11 @@ Reader NamesInto(std::vector<std::string>& names);
 int FailWith(const Status& why);
 // Prints one of the two, and returns 0. `text` is printable, and has whole lines.
 int Print(const Words& words, const boost::json::value& json, const std::string& text);
-// A survey whose `groups` have only `words.group`, if that is given. Otherwise it says whether the
-// certificate hides some.
+// Says for how many groups `verb` was done, or why it has failed.
+int PrintGroups(const Words& words, const std::string& verb,
+                const Result<AdminClient::Names>& groups);
+// A survey whose `groups` and `mismatches` have only `words.group`, if that is given. Otherwise it
+// says whether the certificate hides some.
 Result<Survey> SurveyOfGroups(const AdminClient& admin, const Words& words);
 
 }  // namespace paxos::cli

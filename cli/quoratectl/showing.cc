@@ -1,12 +1,18 @@
 // status, groups and members: three views of one survey.
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "cli/quoratectl/quoratectl.h"
 #include "net/service/admin/metrics.h"
+#include "net/service/fleet/mismatches.h"
 
 namespace paxos::cli {
 namespace {
+
+constexpr const char* kShowingCodes =
+    R"(0 every group has a leader; 65 a group is lost, or two have one name; 66 no such group; 69 no
+server answers; 75 some group has no leader, or a member's host is gone; 77 no permission)";
 
 constexpr CommandHelp kStatusHelp = {
     .name = "status",
@@ -14,13 +20,11 @@ constexpr CommandHelp kStatusHelp = {
     .usage = "[GROUP]",
     .text =
         R"(Asks every host or server, and shows how many groups it has and leads, and in which states they
-are. Below follow the reasons and next steps of the first few replicas in trouble. JSON has all.
-It needs no leader.)",
+are. Below follow the reasons and next steps of the first few replicas in trouble, and the groups
+that are lost or exist twice. JSON has all. It needs no leader.)",
     .examples = R"(quoratectl status
 quoratectl status shard-7 -o json)",
-    .exit_codes =
-        R"(0 every group has a leader; 66 no such group; 69 no server answers; 75 some group has none; 77
-no permission)",
+    .exit_codes = kShowingCodes,
 };
 
 constexpr CommandHelp kGroupsHelp = {
@@ -29,9 +33,7 @@ constexpr CommandHelp kGroupsHelp = {
     .usage = "[GROUP]",
     .text = R"(READY counts the voters that can serve. A group needs more than half of them.)",
     .examples = R"(quoratectl groups)",
-    .exit_codes =
-        R"(0 every group has a leader; 66 no such group; 69 no server answers; 75 some group has none; 77
-no permission)",
+    .exit_codes = kShowingCodes,
 };
 
 constexpr CommandHelp kMembersHelp = {
@@ -41,9 +43,7 @@ constexpr CommandHelp kMembersHelp = {
     .text =
         R"(Shows the role, verdict and addresses of each member. LAG is how many slots of the log it lacks.)",
     .examples = R"(quoratectl members shard-7)",
-    .exit_codes =
-        R"(0 every group has a leader; 66 no such group; 69 no server answers; 75 some group has none; 77
-no permission)",
+    .exit_codes = kShowingCodes,
 };
 
 using service::GroupInfo;
@@ -53,6 +53,7 @@ using Rows = std::vector<std::vector<std::string>>;
 namespace json = boost::json;
 
 constexpr std::size_t kTroublesOfAHostMax = 5;
+constexpr std::size_t kMismatchesShownMax = 10;
 
 std::string Cell(const std::string& text) { return text.empty() ? "-" : Printable(text); }
 
@@ -95,13 +96,40 @@ HostView ViewOf(const Survey& survey, const HostInfo& host, bool is_long) {
 }
 
 std::string VerdictCell(const HostInfo& host, const HostView& view) {
-  if (!host.trouble.ok()) return "no answer";
+  if (host.is_retired) return "retired";
+  if (!host.trouble.ok()) return host.is_gone ? "gone" : "no answer";
   if (view.states.empty()) return host.IsDrained() ? "drained" : "empty";
   if (view.states.size() == 1) return view.states.begin()->first;
   std::vector<std::string> parts;
   for (const auto& [state, count] : view.states)
     parts.push_back(std::to_string(count) + " " + state);
   return Joined(parts, ", ");
+}
+
+json::array MismatchesToJson(const Survey& survey) {
+  json::array all;
+  for (const auto& [name, mismatch] : survey.mismatches)
+    all.push_back(json::object{{"group", name},
+                               {"kind", ShortText(mismatch.kind)},
+                               {"reason", AsUtf8(mismatch.status.message())}});
+  return all;
+}
+
+std::string MismatchesToText(const Survey& survey) {
+  std::string lines;
+  std::size_t count = 0;
+  for (const auto& [name, mismatch] : survey.mismatches) {
+    if (++count <= kMismatchesShownMax) lines += WithoutControls(mismatch.status.message()) + "\n";
+  }
+  if (count <= kMismatchesShownMax) return lines;
+  return lines + "... and " + std::to_string(count - kMismatchesShownMax) +
+         " more: `quoratectl groups` lists all\n";
+}
+
+json::array NamesToJson(const std::set<std::string>& names) {
+  json::array all;
+  for (const std::string& name : names) all.emplace_back(AsUtf8(name));
+  return all;
 }
 
 void ShowStatus(const Words& words, const Survey& survey) {
@@ -133,7 +161,12 @@ void ShowStatus(const Words& words, const Survey& survey) {
     if (!host.trouble.ok()) AddText(object, "trouble", host.trouble.message());
     hosts.push_back(std::move(object));
   }
-  Print(words, json::object{{"hosts", hosts}},
+  troubles += MismatchesToText(survey);
+  Print(words,
+        json::object{{"hosts", hosts},
+                     {"mismatches", MismatchesToJson(survey)},
+                     {"retired_hosts", NamesToJson(survey.known.retired_hosts())},
+                     {"retired_users", NamesToJson(survey.known.retired_users())}},
         Table(rows) + (troubles.empty() ? "" : "\n") + troubles + fields);
 }
 
@@ -170,7 +203,7 @@ json::object GroupsToJson(const Survey& survey) {
     if (!group.leader.empty()) AddText(object, "leader", group.leader);
     groups.push_back(std::move(object));
   }
-  return {{"groups", groups}};
+  return {{"groups", groups}, {"mismatches", MismatchesToJson(survey)}};
 }
 
 void ShowGroups(const Words& words, const Survey& survey) {
@@ -185,7 +218,14 @@ void ShowGroups(const Words& words, const Survey& survey) {
     rows.push_back({Cell(name), Cell(group.leader),
                     std::to_string(group.ready_voters) + "/" + std::to_string(group.voters),
                     Cell(Joined(members, ","))});
+    if (survey.mismatches.contains(name))
+      rows.back().back() += " (" + ShortText(survey.mismatches.at(name).kind) + ")";
   }
+  for (const auto& [name, mismatch] : survey.mismatches) {
+    if (!survey.groups.contains(name))
+      rows.push_back({name, "-", "-", "(" + ShortText(mismatch.kind) + ")"});
+  }
+  std::sort(rows.begin() + 1, rows.end());
   Print(words, GroupsToJson(survey), Table(rows));
 }
 
@@ -208,7 +248,16 @@ void ShowMembers(const Words& words, const Survey& survey) {
 }
 
 int ExitCodeOfSurvey(const Words& words, const Survey& survey) {
+  if (const Status same = service::detail::CheckMatchesRegister(survey); !same.ok())
+    return FailWith(same);
   for (const auto& [name, group] : survey.groups) {
+    for (const HostInfo& host : survey.hosts) {
+      if (!host.is_gone || service::detail::MemberNamed(group.members, host.self.name) == nullptr)
+        continue;
+      return FailWith(
+          {ErrorCode::kUnavailable,
+           "host " + host.self.name + " is gone, and is still a member. Drain or replace it"});
+    }
     if (words.needs_all_ready && group.ready_voters < group.voters)
       return FailWith({ErrorCode::kUnavailable,
                        "not all voters are ready" + (name.empty() ? "" : " in " + name)});

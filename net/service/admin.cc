@@ -71,15 +71,32 @@ Status CheckLevelOfBackup(const ServiceOptions& options, const std::string& path
 }
 
 // The log begins behind slot 1, for which the state stands, and has ballots of its own.
-SnapshotInfo FirstSnapshotOf(const SnapshotInfo& backup) {
+SnapshotInfo FirstSnapshotOf(const SnapshotInfo& backup, std::uint64_t epoch) {
   SnapshotInfo first{.mark = Slot{1},
                      .position = backup.position,
                      .bytes = backup.bytes,
                      .checksum = backup.checksum};
   first.position.last_first_ballot = {};
   first.position.instance = {};
+  if (epoch > 0) first.position.last_index = CommandIndex{detail::FirstOfEpoch(epoch)};
   first.position.levels.core = kSnapshotLevel;
   return first;
+}
+
+// [N1] Founders with different backups must not get the same ids.
+Status CheckIsMeant(const SnapshotInfo& backup, const std::string& path, const Founding& founding,
+                    const detail::Origin& origin) {
+  if (origin.epoch > 0) {
+    if (origin.backup == detail::ChecksumOf(backup) &&
+        backup.position.last_index.value() < detail::FirstOfEpoch(origin.epoch))
+      return Status::Ok();
+    return {ErrorCode::kConflict, path + " is not the backup that the order is for"};
+  }
+  const std::string tag = detail::BackupInfoOf(backup).tag;
+  if (founding.cluster.ends_with(tag)) return Status::Ok();
+  return {ErrorCode::kInvalidArgument, "the name of a cluster that begins with " + path +
+                                           " must end in " + tag +
+                                           ". Give all founders the same backup"};
 }
 
 Result<detail::BackupSource> SourceOf(const ClientOptions& options) {
@@ -148,15 +165,17 @@ Result<BackupInfo> CheckBackup(const std::string& path, std::unique_ptr<ServiceM
 
 Status Restore(const ServiceOptions& options, const Founding& founding, const std::string& path,
                std::unique_ptr<ServiceMachine> machine) {
+  return detail::RestoreIn({}, options, founding, path, std::move(machine));
+}
+
+Status detail::RestoreIn(const Origin& origin, const ServiceOptions& options,
+                         const Founding& founding, const std::string& path,
+                         std::unique_ptr<ServiceMachine> machine) {
   auto backup = storage::detail::OpenBackupFile(path);
   if (!backup) return backup.error();
-  const std::string tag = detail::BackupInfoOf(backup->snapshot()).tag;
-  if (!founding.cluster.ends_with(tag)) {
-    return {ErrorCode::kInvalidArgument, "the name of a cluster that begins with " + path +
-                                             " must end in " + tag +
-                                             ". Give all founders the same backup"};
-  }
-  const SnapshotInfo first = FirstSnapshotOf(backup->snapshot());
+  if (Status meant = CheckIsMeant(backup->snapshot(), path, founding, origin); !meant.ok())
+    return meant;
+  const SnapshotInfo first = FirstSnapshotOf(backup->snapshot(), origin.epoch);
   if (Status s = CheckLevelOfBackup(options, path, first, machine.get()); !s.ok()) return s;
   const auto state = [&] { return storage::detail::SourceOf(*backup); };
   const bool is_on_disk = machine != nullptr && machine->disk_state() != nullptr;
@@ -164,7 +183,7 @@ Status Restore(const ServiceOptions& options, const Founding& founding, const st
     const paxos::detail::NoteOwner owner{setup.cluster, setup.genesis().digest()};
     return LoadBackup(options, path, state(), std::move(machine), {draft, NoteOf(owner, first)});
   };
-  const Result<Setup> setup = detail::PrepareToFound(options, founding);
+  const Result<Setup> setup = PrepareToFound(options, founding, origin);
   if (!setup) return setup.error();
   if (Status s = is_on_disk ? Status::Ok() : load({}, *setup); !s.ok()) return s;
   return detail::MakeDirectory(options.directory, *setup, [&](const std::string& draft) {
@@ -215,7 +234,13 @@ BackupInfo detail::BackupInfoOf(const SnapshotInfo& snapshot) {
   return {.last_index = last,
           .bytes = snapshot.bytes,
           .tag = std::string(kTagBegin) + std::to_string(last.value()) + "-" +
-                 std::to_string(Crc32c(Encode(snapshot)))};
+                 std::to_string(ChecksumOf(snapshot))};
+}
+
+std::uint32_t detail::ChecksumOf(const SnapshotInfo& backup) { return Crc32c(Encode(backup)); }
+
+std::string detail::WithoutBackupTag(const std::string& cluster) {
+  return EndsInBackupTag(cluster) ? cluster.substr(0, cluster.rfind(kTagBegin)) : cluster;
 }
 
 bool detail::EndsInBackupTag(const std::string& cluster) {

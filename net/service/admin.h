@@ -117,7 +117,13 @@ struct Setup;
 
 namespace detail {
 BackupInfo BackupInfoOf(const SnapshotInfo& snapshot);
+std::uint32_t ChecksumOf(const SnapshotInfo& backup);
 bool EndsInBackupTag(const std::string& cluster);
+std::string WithoutBackupTag(const std::string& cluster);
+// Restore. With an epoch (epoch.h), the name needs no tag, and the backup's sessions are dead.
+struct Origin;
+Status RestoreIn(const Origin& origin, const ServiceOptions& options, const Founding& founding,
+                 const std::string& path, std::unique_ptr<ServiceMachine> machine);
 // With the addresses of ServiceOptions::moved.
 Result<Setup> WithMoves(const ServiceOptions& options, Setup setup);
 }  // namespace detail

@@ -1,13 +1,19 @@
 #include "net/service/admin_client.h"
 
 #include <algorithm>
+#include <mutex>
 #include <set>
 #include <thread>
 #include <utility>
 
 #include "net/service/client/inquiries.h"
+#include "net/service/fleet/backups.h"
+#include "net/service/fleet/ending.h"
+#include "net/service/fleet/founding.h"
+#include "net/service/fleet/mismatches.h"
 #include "net/service/fleet/mover.h"
 #include "net/service/fleet/plans.h"
+#include "net/service/fleet/restore.h"
 #include "net/service/fleet/tasks.h"
 
 namespace paxos::service {
@@ -17,76 +23,76 @@ using detail::GroupTask;
 using detail::Surveyor;
 using Planner = std::function<Result<AdminClient::Moves>(const Survey&)>;
 
-Log LogOf(const Surveyor& surveyor) { return std::bind_front(&Surveyor::Say, &surveyor); }
-
 std::string TitleOfMove(const ReplicaMove& move) {
   if (move.from == move.to) return move.group + " on " + move.to;
   return move.group + (move.from.empty() ? "" : " from " + move.from) +
          (move.to.empty() ? "" : " to " + move.to);
 }
 
-Result<AdminClient::Moves> PlanAndMove(const Surveyor& surveyor, const Planner& planner) {
+struct PlannedRound {
+  Survey survey{};
+  AdminClient::Moves moves{};
+};
+
+Result<PlannedRound> PlanRound(const Surveyor& surveyor, const Planner& planner) {
   Result<AdminClient::Moves> plan = AdminClient::Moves{};
-  const Result<Survey> survey = surveyor.TakeUntil([&](const Survey& found) {
+  Result<Survey> survey = surveyor.TakeUntil([&](const Survey& found) {
     plan = planner(found);
     return plan ? Status::Ok() : plan.error();
   });
   if (!survey) return survey.error();
+  surveyor.Share(*survey);
+  return PlannedRound{*std::move(survey), *std::move(plan)};
+}
+
+// Adds the moves that have succeeded to `done`.
+Status RunRound(const Surveyor& surveyor, const PlannedRound& round, AdminClient::Moves& done) {
+  std::mutex mutex;
+  const auto run = [&](const ReplicaMove& move) {
+    Status moved = detail::Mover(surveyor, round.survey, move).Run();
+    const std::lock_guard lock(mutex);
+    if (moved.ok() && !move.to.empty() && std::ranges::count(done, move) == 0) done.push_back(move);
+    return moved;
+  };
   std::vector<GroupTask> tasks;
-  for (const ReplicaMove& move : *plan) {
-    const bool is_led =
-        survey->groups.contains(move.group) && !survey->groups.at(move.group).leader.empty();
-    tasks.push_back({TitleOfMove(move),
-                     [&] { return detail::Mover(surveyor, *survey, move).Run(); },
+  for (const ReplicaMove& move : round.moves) {
+    const auto group = round.survey.groups.find(move.group);
+    const bool is_led = group != round.survey.groups.end() && !group->second.leader.empty();
+    tasks.push_back({TitleOfMove(move), std::bind_front(run, move),
                      is_led ? move.to : detail::kLeaderlessRisk});
   }
-  if (Status done = RunTasks(tasks, LogOf(surveyor)); !done.ok()) return done;
-  return plan;
+  return RunTasks(tasks, surveyor.log());
 }
 
-// The goal is reached only when a new survey leaves nothing to do.
+// The goal is reached only when a new survey leaves nothing to do. A step may be refused because
+// another command has changed its group or host, so a refusal counts only if no new step is left.
 Result<AdminClient::Moves> MoveUntilDone(const Surveyor& surveyor, const Planner& planner) {
   constexpr int kRoundsMax = 20;
-  AdminClient::Moves all;
+  AdminClient::Moves done;
+  AdminClient::Moves last;
+  Status refusal;
   for (int round = 0; round < kRoundsMax; ++round) {
-    Result<AdminClient::Moves> moved = PlanAndMove(surveyor, planner);
-    if (!moved) return moved;
-    if (moved->empty()) return all;
-    if (moved->size() > 1) surveyor.Say(Severity::kInfo, "looking for what is left to do");
-    for (const ReplicaMove& move : *moved)
-      if (!move.to.empty() && std::ranges::count(all, move) == 0) all.push_back(move);
+    const Result<PlannedRound> plan = PlanRound(surveyor, planner);
+    if (!plan) return refusal.ok() ? plan.error() : refusal;
+    if (plan->moves.empty()) {
+      std::ranges::stable_sort(done, {}, &ReplicaMove::group);
+      return done;
+    }
+    const auto was_tried = [&](const ReplicaMove& move) {
+      return std::ranges::count(last, move) > 0;
+    };
+    if (!refusal.ok() && std::ranges::all_of(plan->moves, was_tried)) return refusal;
+    last = plan->moves;
+    refusal = RunRound(surveyor, *plan, done);
+    if (!refusal.ok() && refusal.code() != ErrorCode::kConflict &&
+        refusal.code() != ErrorCode::kNotFound)
+      return refusal;
+    if (last.size() > 1) surveyor.Say(Severity::kInfo, "looking for what is left to do");
     std::this_thread::sleep_for(2 * detail::kBetweenLooksAtGoal);  // a survey may be that old
   }
+  if (!refusal.ok()) return refusal;
   return Status(ErrorCode::kUnavailable,
                 "replicas keep changing: see whether somebody else moves them");
-}
-
-Status FoundOnHosts(const Surveyor& surveyor, const Survey& survey, const detail::NewGroup& group) {
-  detail::FoundReplica order;
-  for (const MemberInfo& founder : group.founders)
-    order.servers.push_back(founder.name + "=" + founder.peer_address + "," +
-                            founder.client_address);
-  for (const MemberInfo& founder : group.founders) {
-    const auto made = surveyor.LinkTo(*survey.FindHost(founder.name))->Ask({group.name, order});
-    if (!made) return made.error().Annotate("host " + founder.name);
-  }
-  return Status::Ok();
-}
-
-Status CheckAllServe(const Survey& survey, const std::vector<detail::NewGroup>& groups) {
-  for (const detail::NewGroup& group : groups) {
-    for (const MemberInfo& founder : group.founders) {
-      const HostInfo* const host = survey.FindHost(founder.name);
-      const ReplicaInfo* const replica = host != nullptr ? host->ReplicaOf(group.name) : nullptr;
-      if (replica != nullptr && replica->verdict.is_ready && replica->members &&
-          detail::IsFounded(*replica->members))
-        continue;
-      return {ErrorCode::kUnavailable,
-              group.name + " on host " + founder.name + " is " +
-                  (replica != nullptr ? Describe(replica->verdict) : "out of reach")};
-    }
-  }
-  return Status::Ok();
 }
 
 // Returns `if_absent` if no member has that name.
@@ -140,61 +146,59 @@ Result<std::string> AdminClient::Remove(const std::string& group, const std::str
                       member + " is no member, so nothing was done");
 }
 
+AdminClient::Backups AdminClient::BackUp(const std::string& path, const std::string& group) const {
+  return detail::BackUpGroups(*this, path, group, surveyor_->log());
+}
+
 Result<AdminClient::Names> AdminClient::Create(const Names& groups, const Placement& placement) {
-  Result<std::vector<detail::NewGroup>> plan = std::vector<detail::NewGroup>{};
-  const Result<Survey> survey = surveyor_->TakeUntil([&](const Survey& found) {
-    plan = detail::PlanCreation(found, groups, placement);
-    return plan ? Status::Ok() : plan.error();
-  });
-  if (!survey) return survey.error();
-  Names created;
-  std::vector<GroupTask> tasks;
-  for (const detail::NewGroup& group : *plan)
-    tasks.push_back({created.emplace_back(group.name),
-                     [&] { return FoundOnHosts(*surveyor_, *survey, group); }, "a founder"});
-  if (Status made = RunTasks(tasks, LogOf(*surveyor_)); !made.ok()) return made;
-  const Result<Survey> after =
-      surveyor_->TakeUntil([&](const Survey& found) { return CheckAllServe(found, *plan); });
-  if (!after) return after.error();
-  return created;
+  return detail::CreateGroups(*surveyor_, groups, placement);
+}
+
+Result<AdminClient::Names> AdminClient::Restore(const Restoration& restoration) {
+  return detail::RestoreGroups(*surveyor_, restoration);
+}
+
+Result<AdminClient::Names> AdminClient::Delete(const Names& groups, const std::string& instance) {
+  return detail::DeleteGroups(*surveyor_, groups, instance);
 }
 
 Result<AdminClient::Names> AdminClient::Abandon(const std::string& group, Loss loss) {
-  const Result<Survey> survey = surveyor_->TakeUntil([&](const Survey& found) {
-    return loss == Loss::kFounder && found.groups.contains(group)
-               ? detail::CheckHasNeverServed(found, group)
-               : Status::Ok();
-  });
-  if (!survey) return survey.error();
-  if (const auto options = OptionsOf(*survey, group);
-      options && loss == Loss::kMajority &&
-      (!survey->groups.at(group).leader.empty() || FetchMembers(*options, {})))
-    return Status(ErrorCode::kConflict, group + " has a majority");
-  for (const HostInfo& host : survey->hosts) {
-    const ReplicaInfo* const replica = host.ReplicaOf(group);
-    if (replica == nullptr) continue;
-    const auto done = surveyor_->LinkTo(host)->Ask({group, detail::SetReplicaAside{replica->node}});
-    if (!done) return done.error().Annotate("host " + host.self.name);
-  }
-  return survey->groups.contains(group) ? Names{group} : Names{};
+  return detail::AbandonGroup(*surveyor_, group, loss);
+}
+
+Result<std::string> AdminClient::RetireHost(const std::string& host) {
+  return detail::RetireHost(*surveyor_, host);
+}
+
+Result<std::string> AdminClient::RetireUser(const std::string& user) {
+  return detail::RetireUser(*surveyor_, user);
 }
 
 Result<AdminClient::Moves> AdminClient::Move(const ReplicaMove& move) {
-  return PlanAndMove(*surveyor_,
-                     [&](const Survey& survey) { return detail::PlanMove(survey, move); });
+  const Result<PlannedRound> plan =
+      PlanRound(*surveyor_, [&](const Survey& survey) { return detail::PlanMove(survey, move); });
+  if (!plan) return plan.error();
+  Moves done;
+  if (Status moved = RunRound(*surveyor_, *plan, done); !moved.ok()) return moved;
+  return done;
 }
 
+// The host is claimed before the first plan is made, so of two drains at least one sees the other.
 Result<AdminClient::Moves> AdminClient::Drain(const std::string& host, const Names& to) {
-  bool was_known = false;
+  detail::Claims claims(*surveyor_, detail::Claims::Purpose::kDraining);
+  const Result<Survey> first = surveyor_->TakeUntil([&](const Survey& survey) {
+    if (Status known = detail::CheckKnown(survey, host); !known.ok()) return known;
+    const HostInfo* const source = survey.FindHost(host);
+    return source != nullptr && claims.Lacks(*source) ? claims.Take(*source) : Status::Ok();
+  });
+  if (!first) return first.error();
+  if (const HostInfo* source = first->FindHost(host); source != nullptr && !source->trouble.ok())
+    surveyor_->Say(Severity::kWarning,
+                   "host " + host + " does not answer, so a group that only it has is not moved");
   return MoveUntilDone(*surveyor_, [&](const Survey& survey) -> Result<Moves> {
-    if (!std::exchange(was_known, true)) {
-      if (Status known = detail::CheckKnown(survey, host); !known.ok()) return known;
-      if (const HostInfo* source = survey.FindHost(host);
-          source != nullptr && !source->trouble.ok())
-        surveyor_->Say(
-            Severity::kWarning,
-            "host " + host +
-                " does not answer, so a group that only it has is not seen, and is not moved");
+    if (const HostInfo* source = survey.FindHost(host);
+        source != nullptr && claims.Lacks(*source)) {
+      if (Status taken = claims.Take(*source); !taken.ok()) return taken;
     }
     return detail::PlanDrain(survey, host, to);
   });
@@ -226,7 +230,8 @@ Result<AdminClient::Names> AdminClient::Erase(const std::string& host, const Nam
   const auto erase = [&](const std::string& group) -> Status {
     const Result<ClientOptions> options = OptionsOf(*survey, group);
     const Result<MembersReport> report = options ? FetchMembers(*options, {}) : options.error();
-    if (!report && std::ranges::count(even_if_lost, group) == 0)
+    if (!report && !detail::IsDeleted(*survey, group) &&
+        std::ranges::count(even_if_lost, group) == 0)
       return {ErrorCode::kUnavailable,
               "its data is kept, since no majority answers: " + report.error().message()};
     const auto erased = surveyor_->LinkTo(keeper)->Ask({group, detail::EraseSetAside{}});
@@ -236,7 +241,7 @@ Result<AdminClient::Names> AdminClient::Erase(const std::string& host, const Nam
   tasks.reserve(keeper.set_aside.size());
   for (const std::string& group : keeper.set_aside)
     tasks.push_back({group, std::bind_front(erase, group)});
-  if (Status erased = RunTasks(tasks, LogOf(*surveyor_)); !erased.ok()) return erased;
+  if (Status erased = RunTasks(tasks, surveyor_->log()); !erased.ok()) return erased;
   return keeper.set_aside;
 }
 

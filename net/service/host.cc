@@ -9,6 +9,7 @@
 #include "net/loop.h"
 #include "net/service/admin/monitor_port.h"
 #include "net/service/host/directory.h"
+#include "net/service/host/gossip.h"
 #include "net/service/host/group_metrics.h"
 #include "net/service/host/groups.h"
 #include "net/service/host/host_journal.h"
@@ -68,9 +69,11 @@ class Host::Running {
         loop_(&threads_->reactors.first().io()) {}
   ~Running() {
     groups_->Stop();
+    if (gossip_) gossip_->Stop();
     if (supervisor_) supervisor_->Close();
     groups_->Wait();
     if (supervisor_) supervisor_->DropGroups();
+    known_.Close();
     loop_.Join();
     if (const Status left = journal_.Outcome(); !left.ok())
       detail::WithoutExceptions(options_.log)(Severity::kWarning, left.message());
@@ -87,6 +90,8 @@ class Host::Running {
     if (status.ok()) status = directory_.Open();
     if (status.ok()) status = CheckName();
     if (status.ok()) status = network_->ListenForPeers();
+    if (status.ok()) status = known_.Load();
+    if (status.ok()) RefuseRetired();
     if (status.ok())
       status = journal_.Open([this](const Status& why) {
         detail::WithoutExceptions(options_.log)(Severity::kError, why.message());
@@ -94,7 +99,10 @@ class Host::Running {
       });
     if (status.ok()) status = network_->Open([groups = groups_] { return groups->Names(); });
     if (status.ok()) status = NoteGroups();
-    if (status.ok()) status = port_.emplace(loop_, launcher_.host(), supervisor_.get()).Open();
+    if (!status.ok()) return status;
+    gossip_.emplace(launcher_.host(), [this] { EndWhatHasEnded(); });
+    status =
+        port_.emplace(loop_, launcher_.host(), supervisor_.get(), gossip_->has_listened()).Open();
     if (status.ok() && !options_.http.empty()) status = OpenMonitor();
     if (!status.ok()) return status;
     if (options_.stops_at_signals)
@@ -106,7 +114,8 @@ class Host::Running {
       port_.reset();
       network_.reset();
     });
-    if (supervisor_) supervisor_->StartAll();
+    const auto gossip = [this] { gossip_->Start(); };
+    supervisor_ ? supervisor_->StartAll(gossip) : gossip();
     return Status::Ok();
   }
 
@@ -156,6 +165,24 @@ class Host::Running {
     return named.WithMessage(
         "HostOptions::self: " + named.message() +
         ". A host that has lost its disk takes a new name, and replaces the old one");
+  }
+
+  void RefuseRetired() {
+    const paxos::detail::MutexLock lock(refusing_);
+    const auto version = known_.current();
+    retired_->Set(version->known.retired_hosts(), version->known.retired_users());
+  }
+
+  void EndWhatHasEnded() {
+    const auto set_aside = [](detail::SupervisedGroup& group) {
+      group.SetAsideIfEnded();
+      return Status::Ok();
+    };
+    for (const std::string& name : groups_->Names()) {
+      if (!launcher_.HasEnded(name)) continue;
+      supervisor_ ? supervisor_->Post(name, set_aside, [](const Status& /*ok*/) {})
+                  : groups_->StopOne(name);
+    }
   }
 
   Status NoteGroups() {
@@ -210,16 +237,27 @@ class Host::Running {
   const std::shared_ptr<detail::HostThreads> threads_;
   const std::shared_ptr<detail::HostGroups> groups_ = std::make_shared<detail::HostGroups>();
   detail::HostJournal journal_{options_, directory_};
+  paxos::detail::Mutex refusing_;  // so that an older register cannot come last
+  const std::shared_ptr<net::detail::RetiredNames> retired_ =
+      std::make_shared<net::detail::RetiredNames>();
+  detail::HostRegister known_{directory_.RegisterPath(), threads_->small_files,
+                              detail::WithoutExceptions(options_.log), [this] {
+                                RefuseRetired();
+                                EndWhatHasEnded();
+                                gossip_->OnRegisterChanged();
+                              }};
   net::detail::Loop loop_;  // for the network, the port and the spreading
-  std::optional<detail::HostNetwork> network_{std::in_place, loop_.runtime(), options_, self_};
+  std::optional<detail::HostNetwork> network_{std::in_place, loop_.runtime(), options_, self_,
+                                              retired_};
   const detail::Launcher launcher_{
-      {options_, self_, directory_, journal_, *network_, *groups_, *tables_, threads_}};
+      {options_, self_, directory_, known_, journal_, *network_, *groups_, *tables_, threads_}};
   const std::unique_ptr<detail::Supervisor> supervisor_ =
       options_.make_machine ? std::make_unique<detail::Supervisor>(launcher_) : nullptr;
   std::optional<detail::HostPort> port_;
   std::optional<net::Timer> next_spread_{std::in_place, loop_.runtime()};
   detail::LeaderSpread spread_;
   std::unique_ptr<detail::MonitorPort> monitor_;
+  std::optional<detail::Gossip> gossip_;
 };
 
 Result<std::unique_ptr<Host>> Host::Open(const HostOptions& options) {

@@ -107,7 +107,8 @@ struct HostOptions {
   //     length of the shorter of its last two starts is added.
   //     One that its peers have rejected, or that has ended with kConflict, with kForeign or by
   //     Service::Stop, waits for a repair or for the next Open;
-  //   - moves the directory of a group that has removed it to removed/, and erases nothing.
+  //   - moves the directory of a group that has removed it, or that was deleted or replaced by a
+  //     restore, to removed/, and erases nothing that has served.
   std::function<std::unique_ptr<ServiceMachine>(const std::string& group)> make_machine{};
   // With a factory: the options for each start of a group, on the terms of Start. Null: the
   // defaults.
@@ -130,7 +131,8 @@ inline constexpr std::size_t kDescriptorsPerGroup = 32;
 class Host {
  public:
   // Locks the directory, replays its journal, starts the threads and opens the ports. With a
-  // factory, the groups then start in the background. Without one, no group runs yet.
+  // factory, the groups then start in the background. Without one, no group runs yet. It waits up
+  // to a second for the hosts that it knows, since they may have replaced one of its groups.
   static Result<std::unique_ptr<Host>> Open(const HostOptions& options);
   // For a host that does not run: moves all that its journal holds into the groups' directories,
   // which can then be moved or copied alone. Of `options`, only `directory` is needed. If a group
@@ -143,7 +145,8 @@ class Host {
 
   // Makes a founder's directory for a group, once, as Service::Init does. The name of a group has
   // up to 200 letters, digits and . _ - + and does not begin with a dot. A host with a factory also
-  // starts the group, and takes `options_of` in place of `options`.
+  // starts the group, and takes `options_of` in place of `options`. kConflict: the host knows that
+  // a group of this name was founded before, here or on other hosts.
   Status Init(const std::string& group, const std::vector<std::string>& servers,
               const ServiceOptions& options = {});
 

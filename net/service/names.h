@@ -26,6 +26,14 @@ namespace detail {
 // For the name of a server that is being made. ParseServer takes more, as earlier releases did.
 Status CheckNewName(std::string_view name);
 
+inline bool HaveSameAddresses(const MemberInfo& one, const MemberInfo& other) {
+  return one.peer_address == other.peer_address && one.client_address == other.client_address;
+}
+// What ParseServer reads.
+inline std::string ServerTextOf(const MemberInfo& member) {
+  return member.name + "=" + member.peer_address + "," + member.client_address;
+}
+
 inline std::vector<std::string_view> SplitAtCommas(std::string_view text) {
   std::vector<std::string_view> words;
   for (std::size_t begin = 0; begin <= text.size(); begin += words.back().size() + 1)

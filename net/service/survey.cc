@@ -4,6 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include "net/service/fleet/mismatches.h"
+
 namespace paxos::service {
 namespace {
 
@@ -63,23 +65,42 @@ const MemberInfo* detail::MemberWithId(const MembersStatus& members, NodeId node
   return nullptr;
 }
 
-Survey detail::SurveyOf(std::vector<HostInfo> hosts) {
+void detail::NoteReplica(Register& known, const ReplicaInfo& replica) {
+  if (replica.members && IsFounded(*replica.members) && replica.instance.genesis != GenesisDigest{})
+    known.Note(replica.group, replica.instance, RecordOf(*replica.members));
+}
+
+Survey detail::SurveyOf(std::vector<HostInfo> hosts, Register known) {
   std::ranges::sort(hosts, {},
                     [](const HostInfo& host) { return std::tie(host.self.name, host.address); });
-  Survey survey{std::move(hosts)};
-  for (const HostInfo& host : survey.hosts) {
+  Survey survey{.hosts = std::move(hosts), .known = std::move(known)};
+  for (HostInfo& host : survey.hosts) {
+    host.is_retired = survey.known.retired_hosts().contains(host.self.name);
     for (const ReplicaInfo& replica : host.replicas) {
-      MembersStatus& best = survey.groups[replica.group].members;
-      if (replica.members && FreshnessOf(*replica.members) > FreshnessOf(best))
-        best = *replica.members;
+      if (host.is_retired || survey.known.HasEnded(replica.group, replica.instance)) continue;
+      GroupInfo& group = survey.groups[replica.group];
+      if (!host.is_lone) NoteReplica(survey.known, replica);
+      group.instance = std::max(group.instance, replica.instance);
+      if (replica.members && FreshnessOf(*replica.members) > FreshnessOf(group.members))
+        group.members = *replica.members;
     }
   }
   for (auto& [name, group] : survey.groups) CountVoters(survey, name, group);
+  CompareWithRegister(survey);
   return survey;
+}
+
+std::string ShortText(Mismatch::Kind kind) {
+  if (kind == Mismatch::Kind::kLost) return "lost";
+  return kind == Mismatch::Kind::kTwins ? "twins" : "left over";
 }
 
 bool detail::IsFounded(const MembersStatus& members) {
   return members.levels.core >= kMembersLevel;
+}
+
+bool detail::KeepsRegister(const HostInfo& host) {
+  return host.trouble.ok() && host.register_digest != 0 && !host.is_retired;
 }
 
 bool detail::IsBroken(const ReplicaInfo& replica) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "net/service/fleet/register.h"
 #include "paxos/members/change.h"
 #include "paxos/status_fields.h"
 #include "paxos/verdict.h"
@@ -22,11 +23,19 @@ struct ReplicaInfo {
   std::string replaces{};                  // the member in whose place it has joined, or is joining
   // None while it does not run, and from a host of release 0.5.
   std::optional<NodeStatus> status{};
+
+  // ---- internal
+  detail::InstanceKey instance{};
+  // The members whose addresses it has from ServiceOptions::moved, and whether its log agrees.
+  std::map<NodeId, bool> moved{};
+
   template <class Archive>
   friend void serialize(Archive& ar, ReplicaInfo& r, unsigned version) {
     ar& Named("group", r.group) & Named("node", r.node) & Named("verdict", r.verdict) &
         Named("members", r.members) & Named("replaces", r.replaces);
     paxos::detail::SerializeFields(ar, r.status, version);
+    if (version < paxos::detail::kReasonsVersion) return;
+    ar& Named("instance", r.instance) & Named("moved", r.moved);
   }
 };
 
@@ -44,11 +53,35 @@ struct HostInfo {
   std::vector<std::string> set_aside{};  // those whose old data it keeps
   std::uint64_t hidden = 0;              // groups that the caller's certificate does not name
 
-  // It has had groups, and has none left.
-  [[nodiscard]] bool IsDrained() const { return replicas.empty() && !given_up.empty(); }
+  // ---- A host of release 0.5 tells none of these.
+  std::uint64_t register_digest = 0;  // 0: it keeps no register
+  std::uint64_t room = 0;             // for so many further replicas
+  bool is_draining = false;           // a command drains it at this moment
+  bool is_drained = false;            // IsDrained, for an answer that is about one group
+  bool has_listened = false;          // at its start, for news of groups that were replaced
+  bool is_in_use = false;  // it may lack groups because they were deleted, replaced or lost
+
+  // ---- what the survey has concluded
+  bool is_retired = false;
+  bool is_apart = false;  // only the register has led to it
+  bool is_gone = false;   // groups list it, and another host answers at its address
+
+  // It has had groups, and they have all left.
+  [[nodiscard]] bool IsDrained() const {
+    return replicas.empty() && !given_up.empty() && !is_in_use;
+  }
   // Null if it has none.
   [[nodiscard]] const ReplicaInfo* ReplicaOf(const std::string& group) const;
-  friend PAXOS_SERIALIZE(HostInfo, self, has_factory, replicas, given_up, set_aside, hidden);
+  template <class Archive>
+  friend void serialize(Archive& ar, HostInfo& h, unsigned version) {
+    ar& Named("self", h.self) & Named("has_factory", h.has_factory) &
+        Named("replicas", h.replicas) & Named("given_up", h.given_up) &
+        Named("set_aside", h.set_aside) & Named("hidden", h.hidden);
+    if (version < paxos::detail::kReasonsVersion) return;
+    ar& Named("register_digest", h.register_digest) & Named("room", h.room) &
+        Named("is_draining", h.is_draining) & Named("is_drained", h.is_drained) &
+        Named("has_listened", h.has_listened) & Named("is_in_use", h.is_in_use);
+  }
 };
 
 struct GroupInfo {
@@ -57,12 +90,31 @@ struct GroupInfo {
   std::string leader{};  // its name; empty: no replica that is ready knows one
   std::size_t voters = 0;
   std::size_t ready_voters = 0;
+  detail::InstanceKey instance{};  // internal
 };
+
+// What the hosts have of a name is not what their register says.
+struct Mismatch {
+  enum class Kind : std::uint8_t {
+    kLost,      // no host that answers has the group
+    kTwins,     // two groups have the name
+    kLeftOver,  // a host still has a replica of a group that was replaced or deleted
+  };
+  Kind kind{};
+  // With the next step. kUnavailable if it may pass, and otherwise kDamaged.
+  Status status{};
+};
+// "lost", "twins", "left over"
+std::string ShortText(Mismatch::Kind kind);
 
 struct Survey {
   std::vector<HostInfo> hosts{};  // sorted by name
   // The cluster of lone services has the empty name, unless the caller has named it.
   std::map<std::string, GroupInfo> groups{};
+  // By name. A lost group is only here.
+  std::map<std::string, Mismatch> mismatches{};
+  // Internal: the hosts' registers, and what the replicas add.
+  detail::Register known{};
 
   // One that answers, if there are several of this name. Null if there is none.
   [[nodiscard]] const HostInfo* FindHost(const std::string& name) const;
@@ -76,13 +128,17 @@ const MemberInfo* MemberNamed(const MembersStatus& members, const std::string& n
 const MemberInfo* MemberWithId(const MembersStatus& members, NodeId node);
 // All its founders have run together, so none of them must get a new directory [N1].
 bool IsFounded(const MembersStatus& members);
+// It answers, is of release 0.6 or later, and is not retired.
+bool KeepsRegister(const HostInfo& host);
 // Only a new directory will make it serve.
 bool IsBroken(const ReplicaInfo& replica);
 // A group is not seen at all if none of its hosts answers. This fails if so many are silent that
 // they could have all voters of a group like those that are seen.
 Status CheckNoGroupIsMissed(const Survey& survey);
-// Sorts the hosts, and works out the groups.
-Survey SurveyOf(std::vector<HostInfo> hosts);
+// Notes its instance, if that is founded.
+void NoteReplica(Register& known, const ReplicaInfo& replica);
+// Sorts the hosts, and works out the groups and how they differ from `known`.
+Survey SurveyOf(std::vector<HostInfo> hosts, Register known = {});
 }  // namespace detail
 
 }  // namespace paxos::service

@@ -18,6 +18,8 @@ std::string AboutTheirCertificate(long error) {
       return "has expired; renew it, or set this machine's clock";
     case X509_V_ERR_CERT_NOT_YET_VALID:
       return "is not valid yet; check this machine's clock";
+    case X509_V_ERR_CERT_REVOKED:
+      return "is that of a host or a user that is retired";
     case X509_V_ERR_INVALID_PURPOSE:
       return "is not made for this use: a server's needs the extended key usages serverAuth and "
              "clientAuth, and a user's clientAuth";
@@ -43,6 +45,9 @@ std::string AboutTheError() {
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
       return "the other side says that our certificate has expired; renew it, or set that "
              "machine's clock";
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
+      return "the other side says that the name in our certificate is retired; get a certificate "
+             "with another name";
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:

@@ -7,6 +7,7 @@
 #include "net/address.h"
 #include "net/tls/context.h"
 #include "net/tls/failure.h"
+#include "net/tls/retired.h"
 #include "net/tls/tls.h"
 #include "net/tls/wanted_cluster.h"
 #include "net/tls/x509.h"
@@ -41,6 +42,7 @@ TlsSession::TlsSession(const Tls& tls, End end, std::string* wire)
     return;
   }
   SSL_set_bio(ssl_, bio, bio);
+  if (tls.retired() != nullptr) SSL_set_verify(ssl_, SSL_get_verify_mode(ssl_), VerifyNotRetired);
   (end == End::kDialer ? SSL_set_connect_state : SSL_set_accept_state)(ssl_);
 }
 
@@ -98,9 +100,29 @@ Status TlsSession::Decrypt(std::string_view bytes, std::string* plain) {
   ERR_clear_error();
   unread_ = bytes;
   Status status = is_shaking_hands() ? ShakeHands() : Status::Ok();
+  if (is_established()) status = CheckStillNotRetired();
   if (is_established()) status = ReadRecords(plain);
   unread_ = {};
   return status;
+}
+
+// Within the handshake, so that the other side gets an alert with the reason.
+int TlsSession::VerifyNotRetired(int is_valid, X509_STORE_CTX* check) {
+  if (is_valid != 1 || X509_STORE_CTX_get_error_depth(check) != 0) return is_valid;
+  const auto* ssl =
+      static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  const std::optional<Certified> who = CertifiedBy(*X509_STORE_CTX_get0_cert(check));
+  if (!who || !SessionOf(SSL_get_rbio(ssl)).tls_->retired()->Has(*who)) return 1;
+  X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
+  return 0;
+}
+
+Status TlsSession::CheckStillNotRetired() {
+  const detail::RetiredNames* const retired = tls_->retired();
+  if (retired == nullptr || retired->changes() == retirements_) return Status::Ok();
+  retirements_ = retired->changes();
+  if (!certified_ || !retired->Has(*certified_)) return Status::Ok();
+  return Fail({ErrorCode::kNotPermitted, "TLS: " + ShortText(*certified_) + " is retired"});
 }
 
 Status TlsSession::ShakeHands() {

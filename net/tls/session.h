@@ -16,6 +16,7 @@
 
 struct bio_st;
 struct ssl_st;
+struct x509_store_ctx_st;
 
 namespace paxos::net {
 
@@ -68,7 +69,9 @@ class TlsSession {
   enum class Stage : std::uint8_t { kHandshake, kEstablished, kOver };
 
   bio_st* NewBio();
+  static int VerifyNotRetired(int is_valid, x509_store_ctx_st* check);
   Status ShakeHands();
+  Status CheckStillNotRetired();
   Status ReadRecords(std::string* plain);
   Status Fail(Status why);
 
@@ -80,6 +83,7 @@ class TlsSession {
   Stage stage_ = Stage::kHandshake;
   std::string_view unread_{};  // during Decrypt
   std::size_t handshake_bytes_ = 0;
+  std::uint64_t retirements_ = 0;  // RetiredNames::changes at the last check
   std::optional<Certified> certified_{};
 };
 

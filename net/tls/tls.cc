@@ -105,6 +105,7 @@ TlsFiles TlsFiles::In(const std::string& directory) {
 // Stamps are taken before the files are read, so a write in between is seen as a change.
 struct Tls::State {
   TlsFiles files{};
+  std::shared_ptr<const detail::RetiredNames> retired{};
   std::mutex mutex{};  // guards what follows
   FileStamps stamps{};
   std::optional<std::time_t> begin{};  // of the files, if they were refused as not valid yet
@@ -179,6 +180,12 @@ std::optional<Certified> Tls::InGroup(std::optional<Certified> who) const {
     who->cluster = !group_ || detail::NamesGroup(*who, *group_) ? cluster_ : ClusterId{};
   return who;
 }
+
+void Tls::Refuse(std::shared_ptr<const detail::RetiredNames> names) {
+  state_->retired = std::move(names);
+}
+
+const detail::RetiredNames* Tls::retired() const { return state_->retired.get(); }
 
 std::uint64_t Tls::loads() const {
   const std::lock_guard lock(state_->mutex);

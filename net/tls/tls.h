@@ -20,6 +20,9 @@
 namespace paxos::net {
 
 struct TlsContext;
+namespace detail {
+class RetiredNames;
+}
 
 // Paths of files in the PEM format.
 struct TlsFiles {
@@ -77,6 +80,9 @@ class Tls : public std::enable_shared_from_this<Tls> {
   [[nodiscard]] std::shared_ptr<Tls> ForGroup(std::optional<std::string> group,
                                               ClusterId cluster) const;
   [[nodiscard]] std::optional<Certified> InGroup(std::optional<Certified> who) const;
+  // Before the first connection. Certificates with these names are refused, and their open
+  // connections end when they next bring something.
+  void Refuse(std::shared_ptr<const detail::RetiredNames> names);
   // How often the files were read with success.
   [[nodiscard]] std::uint64_t loads() const;
   [[nodiscard]] bool is_of_host() const { return !identity().value_or(Certified{}).host.empty(); }
@@ -86,6 +92,7 @@ class Tls : public std::enable_shared_from_this<Tls> {
   struct State;
   explicit Tls(std::shared_ptr<State> state);
   [[nodiscard]] TlsContext context() const;
+  [[nodiscard]] const detail::RetiredNames* retired() const;
 
   const std::shared_ptr<State> state_;
   std::optional<std::string> group_;

@@ -34,6 +34,7 @@ void Availability::Check() {
 }
 
 bool Availability::MustServe(const Group& group) const {
+  if (world_.is_in_disaster) return false;
   const auto count = std::ranges::count_if(world_.servers, IsImpaired);
   // With another fault, the servers that clients reach may all be out, or not reach the leader.
   if (world_.hidings > 0) return world_.hidings == 1 && count == 0;

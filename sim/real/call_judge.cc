@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "net/service/epoch.h"
 #include "paxos/disk_state.h"
 #include "sim/machine/checked_machine.h"
 #include "sim/machine/words.h"
@@ -60,6 +61,7 @@ CallJudge::Id CallJudge::OnSent(Payload what, std::string_view bytes) {
 bool CallJudge::OnReply(Id id, const Result<std::string>& reply) {
   const os::InKernel in_kernel;
   Request& call = requests_.at(id);
+  if (call.sent < excused_until_) return reply.has_value();
   const bool is_applied = call.first != CommandIndex{};
   if (!reply) {
     call.is_refused = !reply.error().MayHaveTakenEffect();
@@ -86,6 +88,7 @@ bool CallJudge::OnAnswer(Id id, const Result<std::string>& answer) {
   const os::InKernel in_kernel;
   if (!answer) return answer.error().code() == ErrorCode::kInvalidArgument;
   Request& question = requests_.at(id);
+  if (question.sent < excused_until_) return true;
   question.answered = World::now();
   question.told = *answer;
   question.last = log_.empty() ? CommandIndex{} : log_.rbegin()->first;
@@ -93,10 +96,32 @@ bool CallJudge::OnAnswer(Id id, const Result<std::string>& answer) {
   return true;
 }
 
+// ---- restores -----------------------------------------------------------------------------------
+
+// A leader that is left may answer for as long as its lease lasts.
+void CallJudge::OnLost(CommandIndex saved) {
+  const os::InKernel in_kernel;
+  excused_until_ = World::now() + seconds{1};
+  restored_from_.push_back(saved);
+  log_.erase(log_.upper_bound(saved), log_.end());
+  waiting_.clear();
+  acknowledged_ = std::min(acknowledged_, saved);
+  for (Request& each : requests_)
+    if (each.what == Payload::kQuestion && each.last > saved) each.answered.reset();
+}
+
+bool CallJudge::IsBeyondBackup(CommandIndex index) const {
+  constexpr std::uint64_t kOfAnEpoch = service::detail::FirstOfEpoch(1);
+  return std::ranges::any_of(restored_from_, [index](CommandIndex saved) {
+    return index > saved && index.value() / kOfAnEpoch == saved.value() / kOfAnEpoch;
+  });
+}
+
 // ---- copies of the state machine ----------------------------------------------------------------
 
 void CallJudge::OnInput(const ApplyContext& command, std::size_t number, const Input& input) {
   const os::InKernel in_kernel;
+  if (IsBeyondBackup(command.index)) return;
   LoggedCommand& logged = log_[command.index];
   const bool is_last = command.index == log_.rbegin()->first;
   if (number == logged.steps.size() && is_last) {
@@ -112,7 +137,7 @@ void CallJudge::OnInput(const ApplyContext& command, std::size_t number, const I
 
 void CallJudge::OnOutput(CommandIndex index, std::size_t number, const CallOutcome& outcome) {
   const os::InKernel in_kernel;
-  if (world_.violation) return;
+  if (world_.violation || IsBeyondBackup(index)) return;
   Step& step = log_.at(index).steps.at(number);
   if (step.output) return CheckSame(index, step, Caller(), outcome);
   step.output = outcome;
@@ -122,7 +147,7 @@ void CallJudge::OnOutput(CommandIndex index, std::size_t number, const CallOutco
 
 void CallJudge::OnThrown(CommandIndex index, std::size_t number, const std::string& exception) {
   const os::InKernel in_kernel;
-  if (world_.violation) return;
+  if (world_.violation || IsBeyondBackup(index)) return;
   Fail("THROWS", "for " + TextOf(index, log_.at(index).steps.at(number)) + ", the machine on " +
                      Caller() + " throws " + exception);
 }

@@ -57,6 +57,11 @@ class CallJudge {
   void OnOutput(CommandIndex index, std::size_t number, const CallOutcome& outcome);
   void OnThrown(CommandIndex index, std::size_t number, const std::string& exception);
 
+  // The group is lost, and will be restored with the state after command `saved`. What came later,
+  // or is under way, is forgotten. The old group's copies are no longer watched beyond `saved`, so
+  // a call that they acknowledge from here on is LOST.
+  void OnLost(CommandIndex saved);
+
   // At the end: gives the whole log to a new machine from `make`, and asks it each question.
   void Replay(const std::function<std::unique_ptr<ServiceMachine>()>& make) const;
 
@@ -83,6 +88,7 @@ class CallJudge {
     std::vector<Step> steps{};
   };
 
+  [[nodiscard]] bool IsBeyondBackup(CommandIndex index) const;
   void Fail(std::string_view tag, const std::string& what) const;
   [[nodiscard]] std::string TextOf(const Request& request) const;
   [[nodiscard]] std::string TextOf(CommandIndex index, const Step& step) const;
@@ -102,6 +108,8 @@ class CallJudge {
   std::deque<Request> requests_;
   std::map<CommandIndex, LoggedCommand> log_;
   std::map<std::pair<SessionId, std::uint64_t>, Id> waiting_;  // calls, by session and seq
+  std::vector<CommandIndex> restored_from_;
+  Time excused_until_{};         // requests sent before this may have reached a group that is lost
   CommandIndex acknowledged_{};  // the highest index of a call whose client was told
 };
 

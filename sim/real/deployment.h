@@ -17,12 +17,18 @@
 
 namespace paxos::sim::real {
 
+class Supervisor;
+
 // A command of the operator. Each attempt is a process of its own.
 struct Command {
   std::string text{};
   std::function<Status()> run{};
   // Otherwise it is repeated until it succeeds, which it must once the faults have ended.
   bool may_fail = false;
+  // A second operator begins these at the same moment. The next command waits for both.
+  std::vector<Command> beside{};
+  // In the director, once it has succeeded.
+  std::function<void(Supervisor& supervisor)> then{};
 };
 
 // A client's connection to one server.

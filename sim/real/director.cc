@@ -25,7 +25,7 @@ Director::Director(World& world, Deployment& deployment)
     : world_(world),
       deployment_(deployment),
       supervisor_(world, deployment),
-      operator_(world),
+      operator_(world, supervisor_),
       injector_(world, supervisor_),
       availability_(world) {}
 
@@ -82,6 +82,11 @@ void Director::RunFaults() {
     const Time before = World::now();
     Step();
     world_.is_rush = false;
+    if (world_.is_in_disaster && operator_.IsIdle()) {
+      injector_.EndAll();
+      Recover();
+      continue;
+    }
     if (availability_.IsOverdue()) continue;
     injector_.Advance(World::now() - before);
     for (; !world_.violation && next != plan.faults.end() && next->at <= injector_.now(); ++next)
@@ -156,6 +161,7 @@ void Director::Damage(const Fault& fault) {
 // A server may be ready before a peer has refused its disk, so the operator looks twice.
 void Director::Recover() {
   AwaitOperator();
+  BringOldHostsBack();
   const auto runbook = [this, repairs_at = World::now() + kPatience] {
     Status ready = deployment_.CheckReady();
     if (ready.ok() || World::now() < repairs_at) return ready;
@@ -177,6 +183,21 @@ void Director::Recover() {
     server.failed_starts = 0;
     server.disk = Server::Disk::kInUse;
   }
+  if (std::exchange(world_.is_in_disaster, false)) world_.disturbed_at = World::now();
+}
+
+// Once the others run and can connect. A restore requires that until then, they stay off.
+void Director::BringOldHostsBack() {
+  if (std::ranges::none_of(world_.servers, &Server::is_away)) return;
+  for (const Time until = World::now() + kPatience; !world_.violation && World::now() < until;)
+    Step();
+  Random random = world_.plan.chance.Of(Subject::kSwarm, 106);
+  for (Server& server : world_.servers) {
+    if (!std::exchange(server.is_away, false)) continue;
+    --server.holds;
+    server.starts_at = World::now() + DurationBetween(random, {}, seconds{1});
+  }
+  world_.Hit(RealMark::kOldHostsBack);
 }
 
 // ---- the end ------------------------------------------------------------------------------------

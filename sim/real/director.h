@@ -32,6 +32,7 @@ class Director {
   void Operate(const Fault& fault);
   void Damage(const Fault& fault);
   void Recover();
+  void BringOldHostsBack();
   void Close();
 
   // Lets the world run for a moment.

@@ -195,6 +195,7 @@ Status MachineDeployment::CheckReady() const {
 }
 
 Status MachineDeployment::CheckReady(const service::Survey& survey) const {
+  if (!survey.mismatches.empty()) return survey.mismatches.begin()->second.status;
   for (const service::HostInfo& host : survey.hosts) {
     if (!host.trouble.ok()) return host.trouble.Annotate(host.address);
     for (const service::ReplicaInfo& replica : host.replicas) {

@@ -24,6 +24,9 @@ std::unique_ptr<Deployment> MakeServices(World& world, MachineTest<> test);
 // Three or four hosts with a few groups, with a journal or without.
 std::unique_ptr<Deployment> MakeHosts(World& world, MachineTest<> test);
 
+// Six hosts, two operators, and disasters after which groups are restored.
+std::unique_ptr<Deployment> MakeFleet(World& world, MachineTest<> test);
+
 class MachineDeployment : public Deployment {
  public:
   [[nodiscard]] std::size_t groups() const final { return judges_.size(); }
@@ -42,6 +45,11 @@ class MachineDeployment : public Deployment {
   // Empty without TLS.
   [[nodiscard]] std::string FolderOfCertificate(const std::string& holder) const;
   [[nodiscard]] std::unique_ptr<ServiceMachine> MakeMachine(std::size_t group) const;
+  // For a group that no client calls.
+  [[nodiscard]] std::unique_ptr<ServiceMachine> MakeUnwatchedMachine() const {
+    return test_.make();
+  }
+  [[nodiscard]] CallJudge& JudgeOf(std::size_t group) const { return judges_.at(group); }
   [[nodiscard]] service::ServiceOptions DrawServiceOptions() const;
   [[nodiscard]] virtual service::ClientOptions OptionsOfUser(const std::string& user) const;
   using AdminWork = std::function<Status(service::AdminClient&)>;

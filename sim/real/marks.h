@@ -27,9 +27,12 @@ enum class RealMark : std::uint8_t {
   kPortFull,
   kExpiredCertificate,
   kUselessCertificate,
+  kTwoCommands,
+  kFleetRestored,
+  kOldHostsBack,
 };
 
-inline constexpr std::array<NamedMark<RealMark>, 18> kRealMarks = {{
+inline constexpr std::array<NamedMark<RealMark>, 21> kRealMarks = {{
     {RealMark::kTornWrite, {"torn-write", "a power loss tore a write"}},
     {RealMark::kCrashAtDiskCall, {"crash-at-disk-call", "a server crashed between two disk calls"}},
     {RealMark::kCrashAtStart, {"crash-at-start", "a server crashed amid its first messages"}},
@@ -48,6 +51,9 @@ inline constexpr std::array<NamedMark<RealMark>, 18> kRealMarks = {{
     {RealMark::kPortFull, {"port-full", "a crowd filled a port for clients"}},
     {RealMark::kExpiredCertificate, {"expired-certificate", "a server's certificate expired"}},
     {RealMark::kUselessCertificate, {"useless-certificate", "a renewal named the wrong groups"}},
+    {RealMark::kTwoCommands, {"two-commands", "two operators ran commands at once"}},
+    {RealMark::kFleetRestored, {"fleet-restored", "all hosts lost their disks, and were restored"}},
+    {RealMark::kOldHostsBack, {"old-hosts-back", "hosts came back with groups that were replaced"}},
 }};
 static_assert(IsInOrder(kRealMarks));
 

@@ -29,8 +29,8 @@ struct Plan {
 
 Plan PlanOf(const Recipe& recipe);
 
-// Which of so many servers, at most four, the fault hits. Faults that follow each other closely
-// often hit the same server.
+// Which of so many servers, three, four or six, the fault hits. Faults that follow each other
+// closely often hit the same server.
 std::size_t VictimOf(const Fault& fault, std::size_t servers);
 
 }  // namespace paxos::sim::real

@@ -53,6 +53,7 @@ struct Server : Unit {
   int failed_starts = 0;      // since it was damaged
   bool was_replaced = false;  // its disk, since it was damaged
   bool wants_new_disk = false;
+  bool is_away = false;  // it is off until its groups are restored elsewhere
   enum class Disk : std::uint8_t { kFirst, kInUse, kNew };
   Disk disk = Disk::kFirst;
   int new_disks = 0;
@@ -83,6 +84,9 @@ struct Group {
   Time called_at{};
   // Since when the operator may have left it with two voters.
   std::optional<Time> shrunk_since{};
+  // ---- at its last backup
+  CommandIndex saved{};
+  std::bitset<8> homes{};  // the servers with its voters
 };
 
 struct Counts {
@@ -118,7 +122,8 @@ struct World {
   int hidings = 0;  // faults that keep the clients from some servers, but not from all
   const Server* only_reached = nullptr;  // if such a fault leaves them no other
   bool is_founded = false;
-  bool is_rush = false;  // all clients are busy
+  bool is_in_disaster = false;  // from the loss of whole groups until all is ready again
+  bool is_rush = false;         // all clients are busy
   bool have_faults_ended = false;
   bool is_closing = false;  // clients are to end
   Time disturbed_at{};      // when a fault last began or ended

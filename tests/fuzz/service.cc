@@ -5,9 +5,12 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "net/service/fleet/backup_list.h"
 #include "net/service/host/host_protocol.h"
 #include "net/service/server/server.h"
+#include "net/service/survey.h"
 #include "paxos/session/client.h"
+#include "storage/seal.h"
 #include "tests/fuzz/target.h"
 #include "tests/rig/free_ports.h"
 
@@ -172,6 +175,32 @@ void RunResponses(std::string_view bytes) {
   }
 }
 
+// As a host or a backup gives it. Merging it twice must change no more than merging it once.
+void RunRegister(std::string_view bytes) {
+  std::string sealed;
+  if (const auto list = Decode<detail::BackupList>(bytes)) {
+    storage::SealTo("groups.list", *list, &sealed);
+    PAXOS_CHECK("FUZZ", detail::ParseBackupList(sealed).has_value() == list->known.Validate().ok());
+  }
+  const Result<detail::Register> told = detail::Register::Parse(bytes);
+  if (!told) return;
+  PAXOS_CHECK("FUZZ", Encode(*told) == bytes);
+  detail::Register known;
+  known.Merge(*told);
+  PAXOS_CHECK("FUZZ", known.Includes(*told) && known.Validate().ok());
+  const Survey survey = detail::SurveyOf({}, known);
+  for (const auto& [name, instances] : known.groups())
+    PAXOS_CHECK("FUZZ", survey.mismatches.contains(name) == known.Expects(name));
+}
+
+Seeds Registers() {
+  Seeds seeds;
+  for (const std::string file : {"register", "groups.list"})
+    seeds.push_back(
+        fuzz::ReadTreeFile("tests/storage/released/fleet/" + file).substr(storage::kSealBytes));
+  return seeds;
+}
+
 std::string WithLength(const std::string& message) {
   return static_cast<char>(message.size()) + message;
 }
@@ -226,5 +255,6 @@ Seeds Responses() {
 std::vector<fuzz::Target> fuzz::ServiceTargets() {
   namespace own = paxos::service::fuzzing;
   return {{"service-requests", own::RunRequests, own::Requests},
-          {"service-responses", own::RunResponses, own::Responses}};
+          {"service-responses", own::RunResponses, own::Responses},
+          {"register", own::RunRegister, own::Registers}};
 }

@@ -21,7 +21,8 @@ using namespace std::chrono_literals;
 constexpr Duration kBeat = 50ms;
 constexpr Duration kTimeout = 500ms;
 constexpr Duration kRest = 1s;
-constexpr Duration kSilence = 300ms;  // until pings are missed
+constexpr Duration kSilence = 300ms;    // until pings are missed
+constexpr Duration kListening = 700ms;  // of a host that finds no other running
 constexpr Duration kDiskStall = 2s;
 constexpr Duration kTransit = 60ms;  // a few messages and syncs
 
@@ -354,11 +355,12 @@ std::string CallOfANewClient() {
   });
 }
 
+// It may do so before the client comes, since other hosts dial it to exchange their registers.
 TEST(HostsInTimeTest, ALeaderWithoutDescriptorsHandsOverOnceANewClientWaits) {
   ForSomeSeeds([](Fleet& fleet) {
     fleet.machines[fleet.leader[0]]->descriptors_max = 8;
     Pass(5s);
-    PAXOS_CHECK("FLEET", fleet.leads == 0, fleet.leads);
+    PAXOS_CHECK("FLEET", fleet.leads <= int{kGroups}, fleet.leads);
     const std::string reply = CallOfANewClient();
     PAXOS_CHECK("FLEET", reply == "2", reply);
   });
@@ -471,7 +473,7 @@ TEST(HostsInTimeTest, D1_AllHaveTheLastCallsSoonAfterAllHaveLostPower) {
     for (Machine* machine : fleet.machines) kernel().PowerOff(*machine, Unsynced::kLost, Random(1));
     fleet.replicas = {};
     for (std::size_t host = 0; host < kHosts; ++host) fleet.Start(host);
-    fleet.AwaitFollowers(4 * kTimeout);
+    fleet.AwaitFollowers(kListening + 4 * kTimeout);
   });
 }
 

@@ -1,11 +1,5 @@
 #include "net/service/admin/download.h"
 
-#include <fcntl.h>
-#include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
-#include <cerrno>
 #include <chrono>
 #include <thread>
 #include <utility>
@@ -14,6 +8,7 @@
 #include "net/clock.h"
 #include "net/server_walk.h"
 #include "net/service/admin/backup_link.h"
+#include "net/service/admin/file_claim.h"
 #include "net/service/shortage.h"
 #include "paxos/session/backups.h"
 #include "paxos/snapshots/parts_ahead.h"
@@ -86,7 +81,8 @@ Result<SnapshotInfo> DownloadFromAny(const BackupSource& source, const BackupTar
     BackupLink link(*endpoint, source);
     Result<SnapshotInfo> snapshot = Download(link, **file, source);
     if (snapshot.has_value() || snapshot.error().code() == ErrorCode::kIo) return snapshot;
-    is_refused |= snapshot.error().code() == ErrorCode::kNotPermitted;
+    is_refused |= snapshot.error().code() == ErrorCode::kNotPermitted &&
+                  snapshot.error().reason() != ErrorReason::kNoSuchGroup;
     walk.NoteTrouble(*endpoint, snapshot.error().message());
     if (!target.can_begin_anew()) break;
   }
@@ -94,40 +90,6 @@ Result<SnapshotInfo> DownloadFromAny(const BackupSource& source, const BackupTar
 } catch (const std::system_error& error) {
   return StatusOfShortage("ask the cluster", error);
 }
-
-// Two backups to the same name take turns, or they would write into each other. With a file for
-// each, those of interrupted backups would pile up.
-class FileClaim {
- public:
-  FileClaim() = default;
-  FileClaim(const FileClaim&) = delete;
-  FileClaim& operator=(const FileClaim&) = delete;
-  ~FileClaim() { Close(); }
-
-  Status Take(const std::string& path, const BackupSource& source) {
-    do {
-      Close();
-      fd_ = open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-      if (fd_ < 0) return storage::SystemFailure("create", path, errno);
-      if (flock(fd_, LOCK_EX | LOCK_NB) == 0) continue;
-      if (errno == EWOULDBLOCK) source.say("waiting: another backup writes " + path);
-      if (flock(fd_, LOCK_EX) != 0) return storage::SystemFailure("lock", path, errno);
-    } while (!IsAt(path));  // the other one has renamed or removed it
-    return Status::Ok();
-  }
-
- private:
-  [[nodiscard]] bool IsAt(const std::string& path) const {
-    struct stat held {};
-    struct stat named {};
-    return fstat(fd_, &held) == 0 && stat(path.c_str(), &named) == 0 && held.st_ino == named.st_ino;
-  }
-  void Close() {
-    if (fd_ >= 0) close(std::exchange(fd_, -1));
-  }
-
-  int fd_ = -1;
-};
 
 Status PutInPlace(storage::FileSystem& files, const std::string& from, const std::string& to) {
   if (Status s = files.Rename(from, to); !s.ok()) return s;
@@ -153,7 +115,7 @@ Result<SnapshotInfo> SaveBackup(const BackupSource& source, const std::string& p
   storage::FileSystem& files = storage::FileSystem::Posix();
   const std::string unfinished = path + ".part";
   FileClaim claim;
-  if (Status taken = claim.Take(unfinished, source); !taken.ok()) return taken;
+  if (Status taken = claim.Take(unfinished, source.say); !taken.ok()) return taken;
   auto snapshot = DownloadBackup(source, {files, unfinished, [] { return true; }});
   const Status placed =
       snapshot.has_value() ? PutInPlace(files, unfinished, path) : snapshot.error();

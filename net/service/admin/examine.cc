@@ -106,26 +106,25 @@ ServerVerdict VerdictOfDamage(const ServiceOptions& options, const Setup& setup,
   return VerdictOfDirectory(facts);
 }
 
-// A server that replaces another may have its name.
-Result<MemberInfo> MovedMember(const std::vector<MemberInfo>& members, const std::string& text) {
+// A server that replaces another may have its name. On a host, both are at the same addresses.
+Result<std::vector<MemberInfo>> MovedMembers(const std::vector<MemberInfo>& members,
+                                             const std::string& text, bool is_on_host) {
   const Result<MemberInfo> given = ParseServer(text);
   if (!given) return given.error();
-  const auto is_meant = [&](const MemberInfo& member) {
-    return member.name == given->name || std::to_string(member.node.value()) == given->name;
-  };
-  if (const auto meant = std::ranges::count_if(members, is_meant); meant != 1) {
-    std::string titles;
-    for (const MemberInfo& member : members)
-      titles += (titles.empty() ? "" : ", ") + TitleOf(member);
-    return Status(meant == 0 ? ErrorCode::kNotFound : ErrorCode::kInvalidArgument,
-                  "\"" + given->name + "\" must be the name or the id of exactly one of " + titles);
+  std::vector<MemberInfo> meant;
+  std::string titles;
+  for (const MemberInfo& member : members) {
+    titles += (titles.empty() ? "" : ", ") + TitleOf(member);
+    if (member.name != given->name && std::to_string(member.node.value()) != given->name) continue;
+    meant.push_back({.node = member.node,
+                     .name = member.name,
+                     .peer_address = given->peer_address,
+                     .client_address = given->client_address,
+                     .has_moved = true});
   }
-  const MemberInfo& member = *std::ranges::find_if(members, is_meant);
-  return MemberInfo{.node = member.node,
-                    .name = member.name,
-                    .peer_address = given->peer_address,
-                    .client_address = given->client_address,
-                    .has_moved = true};
+  if (meant.size() == 1 || (is_on_host && !meant.empty())) return meant;
+  return Status(meant.empty() ? ErrorCode::kNotFound : ErrorCode::kInvalidArgument,
+                "\"" + given->name + "\" must be the name or the id of exactly one of " + titles);
 }
 
 }  // namespace
@@ -191,7 +190,7 @@ Result<Setup> detail::WithMoves(const ServiceOptions& options, Setup setup) {
   if (std::ranges::count(info->members, setup.self.node, &MemberInfo::node) == 0)
     info->members.push_back(setup.self);
   for (const std::string& text : options.moved) {
-    const Result<MemberInfo> moved = MovedMember(info->members, text);
+    const auto moved = MovedMembers(info->members, text, options.hosted != nullptr);
     if (!moved && moved.error().code() == ErrorCode::kNotFound) {  // the members may have changed
       if (options.log)
         options.log(Severity::kWarning,
@@ -199,8 +198,17 @@ Result<Setup> detail::WithMoves(const ServiceOptions& options, Setup setup) {
       continue;
     }
     if (!moved) return moved.error().Annotate("ServiceOptions::moved");
-    std::erase_if(setup.others, [&](const MemberInfo& other) { return other.node == moved->node; });
-    (moved->node == setup.self.node ? setup.self : setup.others.emplace_back()) = *moved;
+    for (MemberInfo member : *moved) {
+      std::erase_if(setup.others,
+                    [&](const MemberInfo& other) { return other.node == member.node; });
+      if (member.node != setup.self.node) {
+        setup.others.push_back(member);
+        continue;
+      }
+      member.role = setup.self.role;  // a joiner has yet to ask for its place
+      member.replaces = setup.self.replaces;
+      setup.self = member;
+    }
   }
   return setup;
 }

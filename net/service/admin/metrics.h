@@ -6,6 +6,7 @@
 #include <charconv>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -157,6 +158,8 @@ struct ServerMetrics {
   std::optional<RequestCounts> requests{};
   std::size_t sessions = 0;
   bool is_lead_chosen = false;  // by an operator
+  InstanceId instance{};
+  std::map<NodeId, bool> moved{};  // as in ReplicaInfo
 
   // All but the facts.
   void AddMeasuresTo(MetricsText& out) const;

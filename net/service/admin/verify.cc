@@ -1,5 +1,6 @@
 #include "net/service/admin/verify.h"
 
+#include <optional>
 #include <thread>
 #include <utility>
 
@@ -47,9 +48,14 @@ Result<ComparisonAnswer> AwaitComparison(const std::string& endpoint,
 // Asks each server once, and the leaders that they name.
 Result<StateComparison> CompareAtAny(const BackupSource& source, StateComparison& fork) {
   net::detail::ServerWalk walk(source.endpoints);
+  std::optional<Status> refusal;
+  bool has_answer = false;
   while (const std::optional<std::string> endpoint = walk.Next()) {
     const Result<ComparisonAnswer> answer = AwaitComparison(*endpoint, source);
-    if (!answer && answer.error().code() == ErrorCode::kNotPermitted) return answer.error();
+    has_answer = has_answer || answer.has_value();
+    if (!answer && answer.error().code() == ErrorCode::kNotPermitted &&
+        answer.error().reason() != ErrorReason::kNoSuchGroup)
+      refusal = answer.error();
     if (answer && answer->is_final) {
       return Status(ErrorCode::kInvalidArgument, "cannot compare the states: " + answer->obstacle)
           .WithReason(ErrorReason::kNotComparable);
@@ -60,7 +66,7 @@ Result<StateComparison> CompareAtAny(const BackupSource& source, StateComparison
     const std::string why = answer ? answer->obstacle : answer.error().message();
     walk.NoteTrouble(*endpoint, why.empty() ? "it does not lead" : why);
   }
-  return Status(ErrorCode::kUnavailable, walk.troubles());
+  return refusal && !has_answer ? *refusal : Status(ErrorCode::kUnavailable, walk.troubles());
 }
 
 // Nobody may lead for a moment, and a new cluster has yet to raise its level.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/service/client/shared_connections.h"
+#include "net/service/epoch.h"
 #include "net/service/names.h"
 #include "paxos/session/call_view.h"
 
@@ -258,6 +259,19 @@ void Caller::LearnServers() {
   held_.clear();
 }
 
+// The members are the first thing that a server tells, so no call is made in a group that a restore
+// has replaced, unless the client has never seen its successor.
+Status Caller::CheckEpoch(std::string_view members_report) {
+  const auto told = Decode<MembersReport>(members_report);
+  if (!told) return Status::Ok();
+  const std::uint64_t epoch = detail::EpochOf(told->members.founders);
+  if (epoch < epoch_)
+    return {ErrorCode::kForeign,
+            "its group is older than one of that name which this client has used"};
+  if (std::exchange(epoch_, epoch) != epoch) members_version_ = 0;
+  return Status::Ok();
+}
+
 void Caller::Deliver(EndedCall& ended) {
   if (!held_.empty()) held_.erase(ended.call);
   const auto found = awaited_.find(ended.call);
@@ -351,6 +365,7 @@ Status Caller::OnResponse(std::string_view payload) {
   }
   if (response->id == RequestId{}) {
     if (const auto* news = std::get_if<QuestionAnswered>(&response->answer)) {
+      if (Status newest = CheckEpoch(news->payload); !newest.ok()) return newest;
       members_report_ = news->payload;
       LearnServers();
     }

@@ -100,6 +100,7 @@ class Caller final : private net::TurnHandler {
   void Connect(const paxos::Connect& wish);
   void Disconnect();
   void OnAccepted(paxos::detail::ServerKind server);
+  Status CheckEpoch(std::string_view members_report);
   void OnInstance(const SessionAnswer& notice);
   void TieChanges();
   void EndChanges();
@@ -133,6 +134,7 @@ class Caller final : private net::TurnHandler {
   std::string members_report_;        // the newest on this connection
   std::vector<std::string> servers_;  // their addresses, as told last
   InstanceId members_instance_{};
+  std::uint64_t epoch_ = 0;  // the highest that a server has told
   std::uint64_t members_version_ = 0;
   OnMembers on_members_;
   bool holds_questions_ = false;

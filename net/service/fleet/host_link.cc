@@ -23,7 +23,7 @@ Result<HostInfo> HostLink::Ask(const HostRequest& request) try {
   if (!connection_->is_connected()) {
     if (Status connected = Connect(request.group); !connected.ok()) return connected;
   }
-  return Exchange(request);
+  return Send(request);
 } catch (const std::system_error& error) {
   return StatusOfShortage("ask the host", error);
 }
@@ -32,9 +32,9 @@ Status HostLink::Connect(const std::string& group) {
   connection_->Open(address_,
                     {GreetingOf({.role = net::Role::kClient, .cluster = net::detail::kHostCluster}),
                      {.connection = ClientConnectionOptions(), .tls = tls_}});
-  runtime_->RunUntil([this] { return answer_ || connection_->is_connected(); }, patience_);
+  Await([this] { return answer_ || connection_->is_connected(); });
   if (!expected_) return Status::Ok();
-  const Result<HostInfo> found = Exchange({group});
+  const Result<HostInfo> found = Send({group});
   answer_.reset();
   if (found && found->self == *expected_) return Status::Ok();
   connection_->Close();
@@ -42,12 +42,34 @@ Status HostLink::Connect(const std::string& group) {
   return {ErrorCode::kUnavailable, "another host, " + found->self.name + ", is at " + address_};
 }
 
-Result<HostInfo> HostLink::Exchange(const HostRequest& request) {
+Result<HostInfo> HostLink::Send(const HostRequest& request) {
   if (connection_->Send(FrameType::kClientRequest, kReasonsGroup, request))
-    runtime_->RunUntil([this] { return answer_.has_value(); }, patience_);
+    Await([this] { return answer_.has_value(); });
   if (answer_) return *std::move(answer_);
   connection_->Close();
   return Status(ErrorCode::kUnavailable, "timed out");
+}
+
+void HostLink::Await(const std::function<bool()>& is_done) {
+  constexpr Duration kBetweenLooksAtEnd = std::chrono::milliseconds{50};
+  if (!is_over_) return static_cast<void>(runtime_->RunUntil(is_done, patience_));
+  for (const Instant end = net::Now() + patience_; net::Now() < end && !is_over_();)
+    if (runtime_->RunUntil(is_done, kBetweenLooksAtEnd)) return;
+}
+
+Result<Register> HostLink::Exchange(const Register& news, ExchangeRegisters request) {
+  if (news != Register{}) {
+    if (!connection_ || !connection_->is_connected()) {
+      const auto greeted = Ask({.body = ExchangeRegisters{.is_from_host = request.is_from_host}});
+      if (!greeted) return greeted.error();
+    }
+    request.news = Encode(news.Within(holder_));
+    if (request.news.size() > kRegisterBytesMax)
+      return Status(ErrorCode::kConflict, "the register would be larger than 4 MiB");
+  }
+  const bool wants_register = request.wants_register;
+  if (const auto answered = Ask({.body = std::move(request)}); !answered) return answered.error();
+  return wants_register ? Register::Parse(std::exchange(known_, {})) : Register{};
 }
 
 Result<HostInfo> HostLink::Describe() {
@@ -61,7 +83,8 @@ Result<HostInfo> HostLink::Describe() {
   return all;
 }
 
-Status HostLink::OnConnected(net::Connection& /*connection*/, const net::Hello& /*theirs*/) {
+Status HostLink::OnConnected(net::Connection& connection, const net::Hello& /*theirs*/) {
+  holder_ = connection.certified().value_or(net::Certified{.groups = {"*"}});
   return Status::Ok();
 }
 
@@ -82,9 +105,13 @@ void HostLink::OnNotConnected(const Status& why) {
 Status HostLink::OnFrame(const Frame& frame) {
   Result<HostResponse> response = Decode<HostResponse>(frame.payload, VersionOfGroup(frame.group));
   if (!response) return response.error();
-  for (const ReplicaInfo& replica : response->host.replicas)
+  for (ReplicaInfo& replica : response->host.replicas) {
     if (Status named = CheckGroupName(replica.group); !named.ok())
       return named.Annotate("it lists a group");
+    if (replica.members && replica.instance == InstanceKey{})  // from a host of release 0.5
+      replica.instance = KeyOf(*replica.members);
+  }
+  known_ = std::move(response->known);
   if (response->code == ErrorCode::kOk)
     answer_ = std::move(response->host);
   else

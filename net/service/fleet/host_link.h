@@ -1,6 +1,7 @@
-// An administrator's connection to one host (host/host_protocol.h). It waits on the calling thread.
+// A connection to one host itself (host/host_protocol.h). It waits on the calling thread.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,10 +23,18 @@ class HostLink final : private net::detail::ServerConnectionEvents {
   Result<HostInfo> Ask(const HostRequest& request);
   // All pages. kForeign: the server there is no host, or one that does not know the protocol.
   Result<HostInfo> Describe();
+  // Sends the part of `news` that the host's certificate names, and returns the host's register if
+  // `request` wants it.
+  Result<Register> Exchange(const Register& news, ExchangeRegisters request);
+  // What the host's certificate says, once it has answered. Without TLS, it names all groups.
+  [[nodiscard]] const net::Certified& holder() const { return holder_; }
+  // Waits then also end soon after `is_over` says so.
+  void GiveUpIf(std::function<bool()> is_over) { is_over_ = std::move(is_over); }
 
  private:
   Status Connect(const std::string& group);
-  Result<HostInfo> Exchange(const HostRequest& request);
+  Result<HostInfo> Send(const HostRequest& request);
+  void Await(const std::function<bool()>& is_done);
 
   Status OnConnected(net::Connection& connection, const net::Hello& theirs) override;
   void OnNotConnected(const Status& why) override;
@@ -38,7 +47,10 @@ class HostLink final : private net::detail::ServerConnectionEvents {
   const std::optional<MemberInfo> expected_;
   std::optional<net::Runtime> runtime_;  // from the first request on, like the next
   std::optional<net::detail::ServerConnection> connection_;
+  std::function<bool()> is_over_;
+  net::Certified holder_;
   std::optional<Result<HostInfo>> answer_;
+  std::string known_;  // of the last answer
 };
 
 }  // namespace paxos::service::detail

@@ -1,16 +1,16 @@
 #include "net/service/fleet/mover.h"
 
+#include <algorithm>
 #include <thread>
 
 #include "net/service/client/inquiries.h"
 #include "net/service/fleet/plans.h"
+#include "net/service/names.h"
 
 namespace paxos::service::detail {
 namespace {
 
 constexpr Duration kBetweenWaitLines = std::chrono::seconds{5};
-// A snapshot shows no progress until all of it has come.
-constexpr int kSnapshotPatiences = 60;
 
 Status NotYet(const std::string& what) { return {ErrorCode::kUnavailable, what}; }
 
@@ -37,6 +37,9 @@ Result<std::string> AwaitChange(const Future<std::string>& change, Duration pati
 
 Status Mover::Run() {
   Result<ClientOptions> options = surveyor_.OptionsOf(survey_, move_.group);
+  if (options && move_.from == move_.to) {
+    if (Status told = TellOfNewAddresses(); !told.ok()) return told;
+  }
   if (options) options->log = nullptr;
   auto client = options ? Client::Make(*options) : options.error();
   if (!client) return client.error();
@@ -52,6 +55,33 @@ Status Mover::Run() {
   return Repeat(&Mover::Leave, CheckTakesOrders(survey_, move_.from).ok()
                                    ? survey_.FindHost(move_.from)
                                    : nullptr);
+}
+
+// A group cannot agree on new addresses while most of its voters look for each other at the old
+// ones. And an address from ServiceOptions::moved would count more than the one agreed on.
+Status Mover::TellOfNewAddresses() const {
+  const GroupInfo& group = survey_.groups.at(move_.group);
+  for (const HostInfo& host : survey_.hosts) {
+    const ReplicaInfo* const replica = KeepsRegister(host) ? host.ReplicaOf(move_.group) : nullptr;
+    if (replica == nullptr || !replica->members || !host.has_factory) continue;
+    Readdress order;
+    std::size_t astray = 0;
+    bool is_misled = false;
+    for (const MemberStatus& each : replica->members->members) {
+      const HostInfo* const home = survey_.FindHost(each.member.name);
+      if (home == nullptr || !home->trouble.ok() || home->is_lone) continue;
+      const bool is_given = replica->moved.contains(each.member.node);
+      const bool is_wrong = !HaveSameAddresses(each.member, home->self);
+      if (is_given || is_wrong) order.moved.push_back(ServerTextOf(home->self));
+      if (is_wrong) ++astray;
+      is_misled = is_misled || (is_given && is_wrong);
+    }
+    if (!is_misled && (astray == 0 || (!group.leader.empty() && 2 * astray <= group.voters)))
+      continue;
+    if (const auto told = surveyor_.SlowLinkTo(host)->Ask({move_.group, order}); !told)
+      return told.error().Annotate("host " + host.self.name);
+  }
+  return Status::Ok();
 }
 
 Status Mover::Repeat(Step step, const HostInfo* host) {
@@ -93,6 +123,7 @@ Status Mover::Look(HostLink* host) {
     const Result<HostInfo> told = host->Ask({move_.group});
     if (!told) return told.error().Annotate("no answer from host " + move_.to);
     if (!told->replicas.empty()) replica_ = told->replicas.front();
+    is_host_drained_ = told->is_drained;
   }
   const Result<MembersStatus> members = group_->AskForMembers().get();
   if (const GroupInfo& seen = survey_.groups.at(move_.group);
@@ -121,9 +152,12 @@ Status Mover::Arrive(HostLink* target) {
 
 Status Mover::FollowMember(const MemberInfo& member, const std::string& state) {
   const MemberInfo& host = survey_.FindHost(move_.to)->self;
-  if (member.peer_address != host.peer_address || member.client_address != host.client_address)
-    return ThenLookAgain(Change(UpdateMember{member.node, host.peer_address, host.client_address}),
-                         "its addresses change");
+  const UpdateMember update{member.node, host.peer_address, host.client_address};
+  if (!HaveSameAddresses(member, host))
+    return ThenLookAgain(Change(update), "its addresses change");
+  if (move_.from == move_.to && AreAddressesUnstored(survey_, move_.group, member.node)) {
+    if (Status stored = Change(update); !stored.ok()) return stored;
+  }
   if (member.role == MemberRole::kLearner || member.role == MemberRole::kLeaving)
     return NotYet(state);
   if (move_.from.empty() && move_.adds_read_replica != (member.role == MemberRole::kReadReplica))
@@ -156,6 +190,10 @@ Status Mover::Join(HostLink& target) {
   if (has_joined_)
     return {ErrorCode::kConflict,
             "the group has refused or removed the new replica: see the log of host " + move_.to};
+  const HostInfo& planned = *survey_.FindHost(move_.to);
+  if (is_host_drained_ && move_.from != move_.to && !planned.is_drained &&
+      planned.ReplicaOf(move_.group) == nullptr)
+    return {ErrorCode::kConflict, "host " + move_.to + " was drained meanwhile"};
   if (const MemberInfo* namesake = MemberNamed(members_, move_.to)) {  // its directory is gone
     if (namesake->role != MemberRole::kLearner && move_.from != move_.to)
       return RefuseSecondReplica();

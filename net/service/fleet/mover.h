@@ -34,6 +34,7 @@ class Mover {
   // A step returns kUnavailable with what it waits for, until its goal is reached.
   using Step = Status (Mover::*)(HostLink* host);
 
+  Status TellOfNewAddresses() const;
   Status Repeat(Step step, const HostInfo* host);
   Status Look(HostLink* host);
   Status Arrive(HostLink* target);
@@ -56,6 +57,7 @@ class Mover {
 
   // ---- as of the last look
   std::optional<ReplicaInfo> replica_;
+  bool is_host_drained_ = false;
   MembersStatus members_;
   std::map<NodeId, PersistSeq> durable_;  // of the other voters that were ready
 };

@@ -9,6 +9,7 @@
 #include "net/service/admin/in_parallel.h"
 #include "net/service/certificates.h"
 #include "net/service/client/inquiries.h"
+#include "net/service/fleet/mismatches.h"
 #include "net/service/names.h"
 
 namespace paxos::service::detail {
@@ -16,17 +17,7 @@ namespace {
 
 constexpr std::size_t kHostsAskedAtOnce = 32;
 
-// A host may have answered at two addresses.
-Survey SurveyOfAnswers(const std::map<std::string, HostInfo>& answers) {
-  std::vector<HostInfo> hosts;
-  for (const auto& [address, host] : answers) {
-    const auto is_same = [&one = host](const HostInfo& other) {
-      return other.trouble.ok() && other.self == one.self;
-    };
-    if (!host.trouble.ok() || std::ranges::none_of(hosts, is_same)) hosts.push_back(host);
-  }
-  return SurveyOf(std::move(hosts));
-}
+constexpr std::size_t kFetchedRegistersMax = 16;
 
 Status CheckSomeAnswer(const Survey& survey) {
   std::string troubles;
@@ -69,7 +60,8 @@ Result<std::unique_ptr<Surveyor>> Surveyor::Make(const ClientOptions& options) {
   return self;
 }
 
-Result<Survey> Surveyor::TakeUntil(const std::function<Status(const Survey&)>& accept) const {
+Result<Survey> Surveyor::TakeUntil(const std::function<Status(const Survey&)>& accept,
+                                   int patiences) const {
   if (IsLoopThread())
     return Status(ErrorCode::kInvalidArgument,
                   "an AdminClient waits, so call it on a thread of your own");
@@ -80,45 +72,21 @@ Result<Survey> Surveyor::TakeUntil(const std::function<Status(const Survey&)>& a
     if (status.ok()) return survey;
     const bool may_pass =
         status.code() == ErrorCode::kUnavailable || status.code() == ErrorCode::kTimeout;
-    if (!may_pass || net::Now() - began >= patience()) return status;
+    if (!may_pass || net::Now() - began >= patiences * patience()) return status;
     if (net::Now() - began > std::chrono::seconds{2} && !std::exchange(has_said, true))
       Say(Severity::kInfo, "waiting: " + status.message());
   }
 }
 
-// Each round asks the members that the last one has told of.
-Result<Survey> Surveyor::Take() const {
-  std::map<std::string, Wanted> wanted;
-  for (const std::string& address : given_) wanted[address];
-  std::map<std::string, HostInfo> answers;
-  std::set<std::pair<std::string, std::string>> asked;  // addresses and groups
-  for (const std::string& address : given_) asked.emplace(address, options_.cluster);
-  while (!wanted.empty()) {
-    for (auto& [address, what] : wanted) {
-      for (const ReplicaInfo& replica : answers[address].replicas)
-        if (!replica.group.empty()) what.groups.insert(replica.group);
-    }
-    const std::vector<std::pair<std::string, Wanted>> round(wanted.begin(), wanted.end());
-    InParallel("q-admin", kHostsAskedAtOnce, round.size(), [&](std::size_t i) {
-      answers.at(round[i].first) = Ask(round[i].first, round[i].second);
-    });
-    wanted.clear();
-    for (const Survey so_far = SurveyOfAnswers(answers);
-         const auto& [name, group] : so_far.groups) {
-      for (const MemberStatus& each : group.members.members) {
-        const std::string& address = each.member.client_address;
-        if (address.empty() || so_far.FindReplica(name, each.member.node) != nullptr) continue;
-        const bool is_new = asked.emplace(address, name).second;
-        if (!answers.contains(address) || (is_new && answers[address].is_lone)) {
-          wanted[address].member = each.member;
-          wanted[address].groups.insert(name);
-        } else if (!answers[address].trouble.ok()) {
-          answers[address].self = each.member;
-        }
-      }
-    }
+Result<Survey> Surveyor::Take(const Register& also) const {
+  Search search(given_, options_.cluster, also);
+  for (Search::Round round; !(round = search.TakeRound()).empty();) {
+    std::vector<HostAnswer> answers(round.size());
+    InParallel("q-admin", kHostsAskedAtOnce, round.size(),
+               [&](std::size_t i) { answers[i] = Ask(round[i].first, round[i].second); });
+    search.OnAnswers(round, std::move(answers));
   }
-  Survey survey = SurveyOfAnswers(answers);
+  Survey survey = search.Conclude();
   if (Status some = CheckSomeAnswer(survey); !some.ok()) {
     const bool lacks_tls = some.code() == ErrorCode::kNotPermitted && options_.tls.empty();
     return lacks_tls ? some.Annotate("give the folder of user admin as the option tls") : some;
@@ -126,15 +94,59 @@ Result<Survey> Surveyor::Take() const {
   return survey;
 }
 
-HostInfo Surveyor::Ask(const std::string& address, const Wanted& wanted) const {
-  Result<HostInfo> host = Status(ErrorCode::kForeign, "");
-  if (groups_ != nullptr) host = HostLink(address, tls_, AnswerTime()).Describe();
+HostAnswer Surveyor::Ask(const std::string& address, const Search::Wanted& wanted) const {
+  HostLink link(address, tls_, AnswerTime());
+  Result<HostInfo> host = groups_ != nullptr ? link.Describe() : Status(ErrorCode::kForeign, "");
   const bool is_lone = !host && host.error().code() == ErrorCode::kForeign;
   if (is_lone) host = AskEachGroup(address, wanted.groups);
-  if (!host)
-    return {.address = address, .trouble = host.error(), .is_lone = is_lone, .self = wanted.member};
+  const auto told = host ? RegisterOf(link, host->register_digest) : host.error();
+  if (!told)
+    return {
+        {.address = address, .trouble = told.error(), .is_lone = is_lone, .self = wanted.member}};
   host->address = address;
-  return *std::move(host);
+  return {*std::move(host), *told};
+}
+
+Result<std::shared_ptr<const ToldRegister>> Surveyor::RegisterOf(HostLink& link,
+                                                                 std::uint64_t digest) const {
+  if (digest == 0 || digest == DigestOfRegister(Encode(Register{})))
+    return std::shared_ptr<const ToldRegister>();
+  std::unique_lock of_all(fetched_mutex_);
+  if (fetched_.size() > kFetchedRegistersMax) fetched_.clear();
+  const std::shared_ptr<Fetched> fetched =
+      fetched_.try_emplace({digest, link.holder().groups}, std::make_shared<Fetched>())
+          .first->second;
+  of_all.unlock();
+  const std::lock_guard of_one(fetched->mutex);
+  if (fetched->told != nullptr) return fetched->told;
+  const Result<Register> known = link.Exchange({}, {.wants_register = true});
+  if (!known) return known.error().Annotate("its register");
+  fetched->told = std::make_shared<const ToldRegister>(
+      ToldRegister{known->Within(link.holder()), link.holder()});
+  return fetched->told;
+}
+
+Status Surveyor::Publish(const Survey& survey, Register news) const {
+  if (CheckHasNoTwins(survey).ok()) news.Merge(survey.known);
+  std::vector<Status> outcomes(survey.hosts.size());
+  InParallel("q-admin", kHostsAskedAtOnce, survey.hosts.size(), [&](std::size_t i) {
+    const HostInfo& host = survey.hosts[i];
+    if (!KeepsRegister(host) || news.retired_hosts().contains(host.self.name)) return;
+    if (const auto told = LinkTo(host)->Exchange(news, {}); !told)
+      outcomes[i] = told.error().Annotate("host " + host.self.name);
+  });
+  const auto failed = std::ranges::find_if_not(outcomes, &Status::ok);
+  return failed != outcomes.end() ? *failed : Status::Ok();
+}
+
+void Surveyor::Share(const Survey& survey) const {
+  if (!CheckHasNoTwins(survey).ok()) return;
+  const std::uint64_t digest = DigestOfRegister(Encode(survey.known));
+  InParallel("q-admin", kHostsAskedAtOnce, survey.hosts.size(), [&](std::size_t i) {
+    const HostInfo& host = survey.hosts[i];
+    if (KeepsRegister(host) && host.register_digest != digest)
+      static_cast<void>(QuickLinkTo(host)->Exchange(survey.known, {}));
+  });
 }
 
 Result<HostInfo> Surveyor::AskEachGroup(const std::string& address,
@@ -152,7 +164,8 @@ Result<HostInfo> Surveyor::AskEachGroup(const std::string& address,
     if (!report && host.replicas.empty()) return report.error();
     if (!report) continue;
     if (const MemberInfo* self = MemberWithId(report->members, status->node)) host.self = *self;
-    host.replicas.push_back({group, status->node, status->verdict, report->members, "", *status});
+    host.replicas.push_back({group, status->node, status->verdict, report->members, "", *status,
+                             KeyOf(report->members)});
   }
   return host;
 }
@@ -180,12 +193,18 @@ ClientOptions Surveyor::OptionsOf(const std::string& group, const std::string& s
 }
 
 Result<ClientOptions> Surveyor::OptionsOf(const Survey& survey, const std::string& group) const {
+  const auto mismatch = survey.mismatches.find(group);
+  if (mismatch != survey.mismatches.end() && mismatch->second.kind != Mismatch::Kind::kLeftOver)
+    return mismatch->second.status;
   std::string ready;
   std::string others;
-  for (const HostInfo& host : survey.hosts)
-    if (const ReplicaInfo* replica = host.ReplicaOf(group))
+  for (const HostInfo& host : survey.hosts) {
+    const ReplicaInfo* const replica = host.is_retired ? nullptr : host.ReplicaOf(group);
+    if (replica != nullptr && !survey.known.HasEnded(group, replica->instance))
       (replica->verdict.is_ready ? ready : others) += "," + host.address;
-  if (survey.groups.contains(group)) return OptionsOf(group, (ready + others).substr(1));
+  }
+  if (survey.groups.contains(group) && !(ready + others).empty())
+    return OptionsOf(group, (ready + others).substr(1));
   if (group.empty())
     return Status(ErrorCode::kInvalidArgument, "these are hosts: name one of their groups");
   if (tls_ != nullptr &&

@@ -6,6 +6,7 @@
 
 #include "storage/files/file_system.h"
 #include "storage/files/folders.h"
+#include "storage/files/replace_file.h"
 
 namespace paxos::service::detail {
 namespace {
@@ -65,6 +66,8 @@ Status HostDirectory::Open() {
     if (std::error_code error; std::filesystem::is_empty(TombstoneOf(group), error)) continue;
     static_cast<void>(FinishDeleting(group));  // what stays only takes room
   }
+  static_cast<void>(EmptyFolder(path_ + "/incoming"));
+  is_in_use_ = storage::Exists(path_ + "/in-use").value_or(false);
   const paxos::detail::MutexLock guard(mutex_);
   for (const std::string& group : *deleted)
     if (CheckGroupName(group).ok())
@@ -155,9 +158,34 @@ Status HostDirectory::EraseSetAside(const std::string& group) {
   return erased;
 }
 
+// No group's name begins with a dot.
+Status HostDirectory::Discard(const std::string& group) {
+  storage::FileSystem& files = storage::FileSystem::Posix();
+  const std::string bin = IncomingPathOf("." + group);
+  Status status = MakeIfMissing(IncomingPathOf(""));
+  if (status.ok()) status = storage::detail::RemoveFolder(bin);
+  if (status.ok()) status = files.Rename(PathOf(group), bin);
+  if (status.ok()) status = files.SyncDirectory(IncomingPathOf(""));
+  if (status.ok()) status = files.SyncDirectory(PathOf(""));
+  return status.ok() ? storage::detail::RemoveFolder(bin) : status;
+}
+
+Status HostDirectory::SetInUse(bool is_in_use) {
+  const paxos::detail::MutexLock guard(marking_);
+  if (is_in_use_.exchange(is_in_use) == is_in_use) return Status::Ok();
+  if (is_in_use) return storage::ReplaceFile(path_ + "/in-use", "");
+  const Status removed = storage::FileSystem::Posix().Remove(path_ + "/in-use");
+  return removed.ok() ? storage::FileSystem::Posix().SyncDirectory(path_) : removed;
+}
+
 std::map<std::string, bool> HostDirectory::given_up() const {
   const paxos::detail::MutexLock guard(mutex_);
   return given_up_;
+}
+
+bool HostDirectory::has_given_up() const {
+  const paxos::detail::MutexLock guard(mutex_);
+  return !given_up_.empty();
 }
 
 // [N1] Without the syncs, a loss of power could bring the group back as an empty directory.

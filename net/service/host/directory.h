@@ -3,12 +3,16 @@
 //   groups/NAME/    the data directory of a Service
 //   deleted/NAME/   empty: the group has had a directory here, and must not be founded again [N1]
 //   removed/NAME/N/ a data directory that was set aside. Nothing reads it again
-//   groups.journal/ only while the host runs with a journal, or after a failure (host_journal.h)
+//   register        what the fleet should have (host_register.h)
+//   in-use          empty: the last group to leave had ended, so the host is not drained
+//   incoming/       backups that are being restored, and foundings that are undone. A start empties
+//   it groups.journal/ only while the host runs with a journal, or after a failure (host_journal.h)
 //
 // One rename deletes a group and records that. A crash can only leave files in deleted/NAME, which
 // the next start removes.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <string>
@@ -33,16 +37,27 @@ class HostDirectory {
 
   [[nodiscard]] std::string PathOf(const std::string& group) const;
   [[nodiscard]] std::string JournalPath() const { return path_ + "/groups.journal"; }
+  [[nodiscard]] std::string RegisterPath() const { return path_ + "/register"; }
+  [[nodiscard]] std::string IncomingPathOf(const std::string& group) const {
+    return path_ + "/incoming/" + group;
+  }
   [[nodiscard]] Result<std::vector<std::string>> List() const;
   [[nodiscard]] Status CheckNeverDeleted(const std::string& group) const;
   Status Delete(const std::string& group);
   // As Delete, but it keeps the files. Ok if the group has no directory.
   Status SetAside(const std::string& group);
   Status EraseSetAside(const std::string& group);
+  // Erases it without a tombstone. [N1] Only for a founder that has never taken part.
+  Status Discard(const std::string& group);
+
+  // As HostInfo::is_in_use. Reading it does not touch the disk.
+  Status SetInUse(bool is_in_use);
+  [[nodiscard]] bool is_in_use() const { return is_in_use_; }
 
   // The groups with a tombstone, and whether something of each is set aside. It does not touch the
   // disk.
   [[nodiscard]] std::map<std::string, bool> given_up() const;
+  [[nodiscard]] bool has_given_up() const;
 
  private:
   [[nodiscard]] std::string TombstoneOf(const std::string& group) const;
@@ -51,6 +66,8 @@ class HostDirectory {
 
   const std::string path_;
   std::unique_ptr<storage::DirectoryLock> lock_;
+  std::atomic<bool> is_in_use_ = false;
+  paxos::detail::Mutex marking_;  // of the file `in-use`
   mutable paxos::detail::Mutex mutex_;
   std::map<std::string, bool> given_up_ PAXOS_GUARDED_BY(mutex_);
 };

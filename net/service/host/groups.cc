@@ -85,6 +85,11 @@ HostMetrics HostGroups::Measure(Shown shown, const std::string& pattern) const {
   return all;
 }
 
+bool HostGroups::empty() const {
+  const std::lock_guard lock(mutex_);
+  return notes_.empty();
+}
+
 std::vector<std::string> HostGroups::Names() const {
   const std::lock_guard lock(mutex_);
   std::vector<std::string> names;
@@ -101,7 +106,9 @@ std::optional<ReplicaInfo> HostGroups::Describe(const std::string& name) const {
   if (auto metrics = group != nullptr ? group->metrics() : std::nullopt) {
     replica.node = metrics->facts.members.node;
     replica.verdict = metrics->facts.status.verdict;
+    replica.instance.id = metrics->instance;
     if (group->HasEnded()) return replica;
+    replica.moved = std::move(metrics->moved);
     replica.members = std::move(metrics->facts.members);
     replica.status = std::move(metrics->facts.status);
   }
@@ -135,6 +142,12 @@ void HostGroups::HandOver(const std::string& name, NodeId to) {
   const std::lock_guard lock(mutex_);
   const auto found = taken_.find(name);
   if (found != taken_.end() && found->second.group != nullptr) found->second.group->HandOver(to);
+}
+
+void HostGroups::StopOne(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  const auto found = taken_.find(name);
+  if (found != taken_.end() && found->second.group != nullptr) found->second.group->Stop();
 }
 
 void HostGroups::Stop() {

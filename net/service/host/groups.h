@@ -42,6 +42,7 @@ class HostGroups : public std::enable_shared_from_this<HostGroups> {
   enum class Shown : std::uint8_t { kServices, kAll };
   // `pattern` is a name, or the beginning of names and a star.
   [[nodiscard]] HostMetrics Measure(Shown shown, const std::string& pattern = "*") const;
+  [[nodiscard]] bool empty() const;
   // Of all notes, sorted.
   [[nodiscard]] std::vector<std::string> Names() const;
   // None: the group has no note.
@@ -52,6 +53,7 @@ class HostGroups : public std::enable_shared_from_this<HostGroups> {
   // For the groups that know a leader.
   [[nodiscard]] std::map<std::string, MembersStatus> Members() const;
   void HandOver(const std::string& name, NodeId to);
+  void StopOne(const std::string& name);
   // As in Host.
   void Stop();
   void Wait();

@@ -34,8 +34,9 @@ void RaiseDescriptorLimit(const HostOptions& options) {
   ::setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-HostNetwork::HostNetwork(net::Runtime& runtime, const HostOptions& options, MemberInfo self)
-    : runtime_(runtime), options_(options), self_(std::move(self)) {}
+HostNetwork::HostNetwork(net::Runtime& runtime, const HostOptions& options, MemberInfo self,
+                         std::shared_ptr<const net::detail::RetiredNames> retired)
+    : runtime_(runtime), options_(options), self_(std::move(self)), retired_(std::move(retired)) {}
 
 // Services that have ended still hold the trunks.
 HostNetwork::~HostNetwork() {
@@ -93,6 +94,7 @@ Status HostNetwork::LoadCertificate(CertificateWatch::ListGroups groups) {
   const auto tls = net::Tls::Load(options_.tls);
   if (!tls) return tls.error();
   tls_ = *tls;
+  tls_->Refuse(retired_);
   const auto on_reload = [this, before = who](const Status& /*outcome*/) mutable {
     const net::Certified after = tls_->identity().value_or(before);
     for (const std::string& pattern : std::exchange(before, after).groups) {
@@ -133,8 +135,8 @@ std::function<std::string()> HostNetwork::ObstacleOfHost() const {
 }
 
 HostedGroup::Ports HostNetwork::PortsFor(const std::string& tls_folder) {
-  if (tls_folder != options_.tls) return {&*peers_, &*clients_, self_};
-  return {&*peers_, &*clients_, self_, trunks_, calls_};
+  if (tls_folder != options_.tls) return {&*peers_, &*clients_, self_, retired_};
+  return {&*peers_, &*clients_, self_, retired_, trunks_, calls_};
 }
 
 std::optional<net::ListenerOptions> HostNetwork::OwnListenerOptions() {
@@ -145,6 +147,14 @@ std::optional<net::ListenerOptions> HostNetwork::OwnListenerOptions() {
       .tls = tls_ != nullptr ? tls_->ForGroup(std::nullopt, net::detail::kHostCluster) : nullptr,
       .admits_plain_from_loopback = false,
       .shared_port = &*clients_};
+}
+
+std::size_t HostNetwork::GroupsMax() const {
+  const std::size_t fixed = options_.clients_max + kOtherDescriptors;
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return options_.groups_max;
+  const std::size_t left = std::max<std::size_t>(limit.rlim_cur, fixed) - fixed;
+  return std::min(options_.groups_max, left / kFilesPerGroup);
 }
 
 // [D2] A group that cannot open a file has failed, so none is started that might take the last.

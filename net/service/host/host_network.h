@@ -21,8 +21,10 @@ void RaiseDescriptorLimit(const HostOptions& options);
 
 class HostNetwork {
  public:
-  // Both must outlive it. It is opened and destroyed on that loop, or while that does not run.
-  HostNetwork(net::Runtime& runtime, const HostOptions& options, MemberInfo self);
+  // The first two must outlive it. It is opened and destroyed on that loop, or while that does not
+  // run.
+  HostNetwork(net::Runtime& runtime, const HostOptions& options, MemberInfo self,
+              std::shared_ptr<const net::detail::RetiredNames> retired);
   ~HostNetwork();
   HostNetwork(const HostNetwork&) = delete;
   HostNetwork& operator=(const HostNetwork&) = delete;
@@ -41,6 +43,8 @@ class HostNetwork {
   [[nodiscard]] std::optional<net::ListenerOptions> OwnListenerOptions();
   // Says why no administrator can reach the host, or nothing. It may outlive this object.
   [[nodiscard]] std::function<std::string()> ObstacleOfHost() const;
+  // For how many groups on trunks MakeRoomFor would say ok.
+  [[nodiscard]] std::size_t GroupsMax() const;
   // Sets the descriptors of so many groups aside, or says kOverloaded.
   Status MakeRoomFor(std::size_t groups, std::size_t on_trunks);
 
@@ -54,6 +58,7 @@ class HostNetwork {
   const MemberInfo self_;
   const Log log_ = WithoutExceptions(options_.log);
   const net::detail::ServersShare share_;
+  const std::shared_ptr<const net::detail::RetiredNames> retired_;
   std::shared_ptr<net::Tls> tls_;
   std::optional<CertificateWatch> certificate_watch_;
   std::optional<net::detail::SharedPort> peers_;

@@ -12,6 +12,7 @@ namespace {
 
 // Whoever is no administrator stays long enough to be told so.
 constexpr Duration kVisitorsPatience = std::chrono::seconds{5};
+constexpr Duration kPatienceWithHosts = std::chrono::seconds{30};
 
 }  // namespace
 
@@ -19,9 +20,11 @@ class HostPort::Visitor final : public net::detail::ClientListener::Client {
  public:
   explicit Visitor(HostPort& owner) : owner_(owner), patience_(owner.loop_.runtime()) {}
 
-  void Answer(const Status& status, HostInfo host = {}) {
+  [[nodiscard]] const net::Certified& who() const { return who_; }
+
+  void Answer(const Status& status, HostInfo host = {}, std::string known = {}) {
     is_waiting_ = false;
-    const HostResponse response{status.code(), status.message(), std::move(host)};
+    const HostResponse response{status.code(), status.message(), std::move(host), std::move(known)};
     connection().Send(FrameType::kClientResponse, group_, [&](std::string* out) {
       BinaryWriter(out, VersionOfGroup(group_)).Write(response);
     });
@@ -32,8 +35,13 @@ class HostPort::Visitor final : public net::detail::ClientListener::Client {
     if (!owner_.host_.options.tls.empty())
       who_ = connection().certified().value_or(net::Certified{});
     if (const Status may = CheckIsAdmin(); !may.ok())
-      patience_.SetAfter(kVisitorsPatience, [this, may] { connection().Close(may); });
+      patience_.SetAfter(IsHost() ? kPatienceWithHosts : kVisitorsPatience,
+                         [this, may] { connection().Close(may); });
+    if (IsHost() || CheckIsAdmin().ok())
+      ReadRequestsOf(ClientConnectionOptions().payload_bytes_max);
   }
+
+  [[nodiscard]] bool IsHost() const { return !who_.host.empty(); }
 
   [[nodiscard]] Status CheckIsAdmin() const {
     if (who_.user == kAdminUser && !who_.groups.empty()) return Status::Ok();
@@ -42,9 +50,12 @@ class HostPort::Visitor final : public net::detail::ClientListener::Client {
   }
 
   [[nodiscard]] Status Check(const Result<HostRequest>& request) const {
+    const bool exchanges = request && std::holds_alternative<ExchangeRegisters>(request->body);
+    if (exchanges && IsHost()) return Status::Ok();
     if (Status may = CheckIsAdmin(); !may.ok()) return may;
     if (!request)
       return {ErrorCode::kInvalidArgument, "this host does not know that request: upgrade it"};
+    if (exchanges || std::holds_alternative<ClaimHost>(request->body)) return Status::Ok();
     const bool only_reads = std::holds_alternative<DescribeHost>(request->body);
     if (only_reads && request->group.empty()) return Status::Ok();
     if (Status named = CheckGroupName(request->group); !named.ok()) return named;
@@ -61,17 +72,24 @@ class HostPort::Visitor final : public net::detail::ClientListener::Client {
     const Result<HostRequest> request = Decode<HostRequest>(frame.payload);
     if (const Status checked = Check(request); !checked.ok())
       Answer(checked);
-    else if (const auto* page = std::get_if<DescribeHost>(&request->body))
-      Answer(checked, owner_.Describe(who_, request->group, *page));
     else
-      owner_.Order(id(), *request);
+      std::visit([&](const auto& body) { On(request->group, body); }, request->body);
     return Status::Ok();
   }
+
+  void On(const std::string& group, const DescribeHost& page) {
+    Answer(Status::Ok(), owner_.Describe(who_, group, page));
+  }
+  void On(const std::string& /*group*/, const ExchangeRegisters& request) {
+    owner_.Exchange(*this, request);
+  }
+  void On(const std::string& /*group*/, const ClaimHost& claim) { owner_.Claim(*this, claim); }
+  void On(const std::string& group, const auto& order) { owner_.Order(*this, group, order); }
 
   Status MayBackUp(const paxos::detail::BackupRequest& /*request*/) override {
     return {ErrorCode::kInvalidArgument, "a host has no state of its own"};
   }
-  void OnGone() override {}
+  void OnGone() override { owner_.claims_.OnGone(id()); }
 
   HostPort& owner_;
   net::Timer patience_;
@@ -80,10 +98,12 @@ class HostPort::Visitor final : public net::detail::ClientListener::Client {
   bool is_waiting_ = false;
 };
 
-HostPort::HostPort(net::detail::Loop& loop, const Launcher::Parts& host, Supervisor* supervisor)
+HostPort::HostPort(net::detail::Loop& loop, const Launcher::Parts& host, Supervisor* supervisor,
+                   const std::atomic<bool>& has_listened)
     : loop_(loop),
       host_(host),
       supervisor_(supervisor),
+      has_listened_(has_listened),
       listener_([this] { return std::make_unique<Visitor>(*this); },
                 [log = WithoutExceptions(host.options.log)](const std::string& remote,
                                                             const Status& why) {
@@ -104,7 +124,13 @@ Status HostPort::Open() {
 HostInfo HostPort::Describe(const net::Certified& who, const std::string& group,
                             const DescribeHost& page) const {
   const std::vector<std::string> names = group.empty() ? host_.groups.Names() : std::vector{group};
-  HostInfo info{.self = host_.self, .has_factory = supervisor_ != nullptr};
+  HostInfo info{.self = host_.self,
+                .has_factory = supervisor_ != nullptr,
+                .register_digest = host_.known.current()->digest,
+                .is_draining = claims_.IsDraining(net::Now()),
+                .is_drained = host_.groups.empty() && host_.directory.has_given_up() &&
+                              !host_.directory.is_in_use(),
+                .is_in_use = host_.directory.is_in_use()};
   for (const std::string& name : names) {
     if (!net::detail::NamesGroup(who, name)) {
       ++info.hidden;
@@ -113,6 +139,7 @@ HostInfo HostPort::Describe(const net::Certified& who, const std::string& group,
     }
   }
   if (!group.empty() || !page.after.empty()) return info;
+  info.room = std::max(host_.network.GroupsMax(), names.size()) - names.size();
   for (const auto& [name, is_kept] : host_.directory.given_up()) {
     if (!net::detail::NamesGroup(who, name)) continue;
     info.given_up.push_back(name);
@@ -121,23 +148,64 @@ HostInfo HostPort::Describe(const net::Certified& who, const std::string& group,
   return info;
 }
 
-void HostPort::Order(ConnectionId from, const HostRequest& request) {
-  // A tool that is killed and run again must see what its first run has ordered.
-  if (std::holds_alternative<FoundReplica>(request.body) ||
-      std::holds_alternative<JoinReplica>(request.body))
-    host_.groups.Expect(request.group);
-  const auto answer = [this, from](const Status& outcome) {
-    loop_.Post([this, from, outcome] {
-      if (auto* visitor = listener_.Find<Visitor>(from)) visitor->Answer(outcome);
+void HostPort::Exchange(Visitor& visitor, const ExchangeRegisters& request) {
+  const Result<Register> told = request.news.empty() ? Register{} : Register::Parse(request.news);
+  if (!told) return visitor.Answer(told.error());
+  const net::Certified& who = visitor.who();
+  const auto before = host_.known.current();
+  const Register news = Believed(*told, who, before->known);
+  const bool is_host = request.is_from_host || !who.host.empty();
+  if (is_host && (request.wants_register || !request.news.empty()) &&
+      !before->known.IsOfSameFleet(news))
+    return visitor.Answer({ErrorCode::kForeign, "the two hosts have never shared a group"});
+  if (Status merged = host_.known.Merge(news); !merged.ok()) return visitor.Answer(merged);
+  const auto after = host_.known.current();
+  if (!is_host && !after->known.Includes(told->OnlyRetired()))
+    return visitor.Answer(
+        {ErrorCode::kNotPermitted, "retiring takes a certificate that names all groups"});
+  std::string known;
+  if (request.wants_register)
+    known = after->known.IsAllNamedBy(who) ? after->bytes : Encode(after->known.Within(who));
+  if (is_host || request.news.empty())
+    return visitor.Answer(Status::Ok(),
+                          {.register_digest = after->digest, .has_listened = has_listened_},
+                          std::move(known));
+  host_.known.Save(AnswerLater(visitor, std::move(known)));
+}
+
+void HostPort::Claim(Visitor& visitor, const ClaimHost& claim) {
+  const Status taken = claims_.Take(net::Now(), visitor.id(), claim);
+  if (claim.drains && host_.directory.is_in_use()) {
+    host_.known.Save([&directory = host_.directory](const Status& /*saved*/) {
+      static_cast<void>(directory.SetInUse(false));
+    });
+  }
+  visitor.Answer(taken);
+}
+
+template <class Body>
+void HostPort::Order(Visitor& visitor, const std::string& group, const Body& body) {
+  if constexpr (requires { body.token; }) {
+    if (Status held = claims_.CheckHeldBy(body.token); !held.ok()) return visitor.Answer(held);
+  }
+  if constexpr (std::is_same_v<Body, FoundReplica> || std::is_same_v<Body, JoinReplica> ||
+                std::is_same_v<Body, FoundInstance>) {
+    if (claims_.IsDraining(net::Now()))
+      return visitor.Answer({ErrorCode::kConflict, "it is being drained"});
+    // A tool that is killed and run again must see what its first run has ordered.
+    host_.groups.Expect(group);
+  }
+  supervisor_->Post(
+      group, [body](SupervisedGroup& one) { return one.Obey(body); }, AnswerLater(visitor));
+}
+
+std::function<void(const Status&)> HostPort::AnswerLater(const Visitor& visitor,
+                                                         std::string known) {
+  return [this, from = visitor.id(), known = std::move(known)](const Status& outcome) {
+    loop_.Post([this, from, outcome, known] {
+      if (auto* still = listener_.Find<Visitor>(from)) still->Answer(outcome, {}, known);
     });
   };
-  std::visit(
-      [&]<class Body>(const Body& body) {
-        if constexpr (!std::is_same_v<Body, DescribeHost>)
-          supervisor_->Post(
-              request.group, [body](SupervisedGroup& group) { return group.Obey(body); }, answer);
-      },
-      request.body);
 }
 
 }  // namespace paxos::service::detail

@@ -1,11 +1,13 @@
 // A Host's end of host_protocol.h. With TLS it serves only the user admin, and only for the groups
-// that the certificate names. Another host's certificate has no rights here.
+// that the certificate names. Another host may only exchange registers.
 #pragma once
 
+#include <atomic>
 #include <optional>
 
 #include "net/client_listener.h"
 #include "net/loop.h"
+#include "net/service/host/host_claims.h"
 #include "net/service/host/supervisor.h"
 
 namespace paxos::service::detail {
@@ -14,7 +16,8 @@ class HostPort {
  public:
   // `supervisor` is null without a factory, and is closed before the loop ends. It is opened and
   // destroyed on `loop`, or while that does not run.
-  HostPort(net::detail::Loop& loop, const Launcher::Parts& host, Supervisor* supervisor);
+  HostPort(net::detail::Loop& loop, const Launcher::Parts& host, Supervisor* supervisor,
+           const std::atomic<bool>& has_listened);
   Status Open();
 
  private:
@@ -22,11 +25,18 @@ class HostPort {
 
   [[nodiscard]] HostInfo Describe(const net::Certified& who, const std::string& group,
                                   const DescribeHost& page) const;
-  void Order(ConnectionId from, const HostRequest& request);
+  void Exchange(Visitor& visitor, const ExchangeRegisters& request);
+  void Claim(Visitor& visitor, const ClaimHost& claim);
+  template <class Body>
+  void Order(Visitor& visitor, const std::string& group, const Body& body);
+  // For another thread.
+  std::function<void(const Status&)> AnswerLater(const Visitor& visitor, std::string known = {});
 
   net::detail::Loop& loop_;
   const Launcher::Parts& host_;
   Supervisor* const supervisor_;
+  const std::atomic<bool>& has_listened_;  // Gossip::Start is over
+  HostClaims claims_;
   net::detail::ClientListener listener_;
 };
 

@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "net/service/epoch.h"
 #include "net/service/survey.h"
 #include "net/trunk/trunk.h"
 #include "paxos/codec/archive.h"
@@ -48,9 +49,63 @@ struct EraseSetAside {
   friend PAXOS_SERIALIZE(EraseSetAside);
 };
 
+// ---- These came with the register. A host knows them if it tells a HostInfo::register_digest.
+// Gets that digest, and on request HostResponse::known. It is the one request that a host may send
+// to another, which then takes and tells nothing unless the two are of the same fleet (kForeign).
+// An administrator is answered when `news` is durable.
+struct ExchangeRegisters {
+  bool is_from_host = false;
+  bool wants_register = false;
+  std::string news{};  // an encoded Register, or empty
+  friend PAXOS_SERIALIZE(ExchangeRegisters, is_from_host, wants_register, news);
+};
+
+// A command claims a host for as long as its connection lasts, and for kClaimTime at most unless it
+// says so again. One command at a time may found or end groups, and its orders carry its token. Any
+// number may drain the host, which gets no new replica meanwhile.
+struct ClaimHost {
+  std::uint64_t token = 0;
+  bool drains = false;
+  bool is_renewal = false;
+  friend PAXOS_SERIALIZE(ClaimHost, token, drains, is_renewal);
+};
+inline constexpr Duration kClaimTime = std::chrono::seconds{5};
+
+// A part of a backup file. After the last one, the host checks that its program can load it.
+struct SendBackup {
+  std::uint64_t token = 0;
+  std::uint64_t offset = 0;
+  std::string bytes{};
+  bool is_last = false;
+  friend PAXOS_SERIALIZE(SendBackup, token, offset, bytes, is_last);
+};
+
+// FoundReplica in any epoch, and with the backup that was sent if `origin` names one.
+struct FoundInstance {
+  std::uint64_t token = 0;
+  std::vector<std::string> servers{};
+  Origin origin{};
+  friend PAXOS_SERIALIZE(FoundInstance, token, servers, origin);
+};
+
+// Erases the backup that was sent, and the directory of that founder if it has never taken part.
+struct UndoFounding {
+  std::uint64_t token = 0;
+  NodeId node{};
+  friend PAXOS_SERIALIZE(UndoFounding, token, node);
+};
+
+// Restarts the replica with these as ServiceOptions::moved, which hold until the host stops.
+struct Readdress {
+  std::vector<std::string> moved{};
+  friend PAXOS_SERIALIZE(Readdress, moved);
+};
+
 struct HostRequest {
   std::string group{};
-  std::variant<DescribeHost, FoundReplica, JoinReplica, SetReplicaAside, EraseSetAside> body{};
+  std::variant<DescribeHost, FoundReplica, JoinReplica, SetReplicaAside, EraseSetAside,
+               ExchangeRegisters, ClaimHost, SendBackup, FoundInstance, UndoFounding, Readdress>
+      body{};
   friend PAXOS_SERIALIZE(HostRequest, group, body);
 };
 
@@ -58,7 +113,12 @@ struct HostResponse {
   ErrorCode code = ErrorCode::kOk;
   std::string message{};
   HostInfo host{};
-  friend PAXOS_SERIALIZE(HostResponse, code, message, host);
+  std::string known{};  // an encoded Register
+  template <class Archive>
+  friend void serialize(Archive& ar, HostResponse& r, unsigned version) {
+    ar& Named("code", r.code) & Named("message", r.message) & Named("host", r.host);
+    if (version >= paxos::detail::kReasonsVersion) ar& Named("known", r.known);
+  }
 };
 
 }  // namespace paxos::service::detail

@@ -9,6 +9,7 @@
 
 #include "net/service/host/threads.h"
 #include "net/service/shell.h"
+#include "net/tls/retired.h"
 
 namespace paxos::service::detail {
 
@@ -21,6 +22,7 @@ class HostedGroup {
     net::detail::SharedPort* peers = nullptr;
     net::detail::SharedPort* clients = nullptr;
     MemberInfo known_as{};  // HostOptions::self
+    std::shared_ptr<const net::detail::RetiredNames> retired{};
     // Both null: the group has a certificate of its own, and direct links.
     std::shared_ptr<net::detail::Trunks> trunks{};
     std::shared_ptr<SharedConnections> calls{};

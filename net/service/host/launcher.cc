@@ -4,8 +4,11 @@
 #include <filesystem>
 #include <utility>
 
+#include "net/service/admin.h"
 #include "net/service/host/budgets.h"
 #include "net/service/names.h"
+#include "net/service/server/admission.h"
+#include "net/service/server/first_start.h"
 #include "net/service/server/setup.h"
 
 namespace paxos::service::detail {
@@ -28,6 +31,12 @@ Status CheckLeftToHost(const ServiceOptions& options) {
 
 }  // namespace
 
+bool WaitsForFounders(const std::string& directory) {
+  const Result<Setup> setup = ReadSetup(directory);
+  return setup && !setup->has_joined() && !setup->others.empty() &&
+         !FirstStart::HasPassed(directory).value_or(true);
+}
+
 Status CheckMayWait() {
   if (!IsLoopThread()) return Status::Ok();
   return {ErrorCode::kInvalidArgument,
@@ -40,6 +49,11 @@ Result<ServiceOptions> Launcher::Take(const std::string& group, const ServiceOpt
     if (!checked.ok()) return checked.WithoutEffect();
   HostGroups::CheckRoom check_room;
   if (use == Use::kServer) {
+    if (HasEnded(group)) {
+      return Status(ErrorCode::kConflict,
+                    "the group that this host has was replaced or deleted: call Host::Delete")
+          .WithoutEffect();
+    }
     if (Status opened = host_.journal.OpenIfPostponed(); !opened.ok())
       return opened.WithoutEffect();
     check_room = std::bind_front(&HostNetwork::MakeRoomFor, &host_.network);
@@ -87,21 +101,61 @@ void Launcher::Note(const std::string& group, const ServerVerdict& verdict) cons
   host_.groups.Note({.group = group,
                      .node = setup.self.node,
                      .verdict = verdict,
-                     .replaces = replaced != setup.others.end() ? replaced->name : ""});
+                     .replaces = replaced != setup.others.end() ? replaced->name : "",
+                     .instance = setup.founders.empty() ? InstanceKey{} : KeyOf(setup.genesis())});
+}
+
+bool Launcher::HasEnded(const std::string& group) const {
+  const auto version = host_.known.current();
+  const auto is_living = [](const auto& each) { return each.second.fate == Fate::kLiving; };
+  if (std::ranges::all_of(version->known.InstancesOf(group), is_living)) return false;
+  const std::optional<ReplicaInfo> own = host_.groups.Describe(group);
+  return own && version->known.HasEnded(group, own->instance);
 }
 
 // Service::Init reports all other mistakes in `servers`.
-Status Launcher::Init(const ServiceOptions& taken, const std::vector<std::string>& servers) const {
+Status Launcher::CheckListsThisHost(const std::vector<std::string>& servers) const {
   for (const std::string& text : servers) {
     const Result<MemberInfo> server = ParseServer(text);
     if (server && server->name == host_.self.name && *server != host_.self)
       return {ErrorCode::kInvalidArgument,
               "it lists " + text + ", but this host is " + host_.options.self};
   }
-  const std::string& group = taken.hosted->name();
+  return Status::Ok();
+}
+
+// An empty group must not take the place of one that is lost, or that other hosts have.
+Status Launcher::CheckIsNewName(const std::string& group) const {
   if (Status is_new = host_.directory.CheckNeverDeleted(group); !is_new.ok())
     return is_new;  // [N1]
+  if (ReadSetupEvenIfNearlyMade(host_.directory.PathOf(group))) return Status::Ok();
+  const auto version = host_.known.current();
+  const auto counts = [](const auto& each) {
+    return each.second.IsAlive() || each.second.fate != Fate::kLiving;
+  };
+  if (std::ranges::none_of(version->known.InstancesOf(group), counts)) return Status::Ok();
+  return Status(ErrorCode::kConflict,
+                "it was founded before, as this host's register says. Join the group, restore it, "
+                "or delete and create it with quoratectl")
+      .WithoutEffect();
+}
+
+Status Launcher::Init(const ServiceOptions& taken, const std::vector<std::string>& servers) const {
+  const std::string& group = taken.hosted->name();
+  for (const Status& checked : {CheckListsThisHost(servers), CheckIsNewName(group)})
+    if (!checked.ok()) return checked;
   return Service::Init(taken, {group, host_.self.name, servers});
+}
+
+// [N1] A tombstone is of an earlier epoch, whose votes have nothing to do with these ids.
+Status Launcher::InitIn(const Origin& origin, const ServiceOptions& taken,
+                        const std::vector<std::string>& servers, const std::string& path,
+                        std::unique_ptr<ServiceMachine> machine) const {
+  if (Status listed = CheckListsThisHost(servers); !listed.ok()) return listed;
+  const Founding founding{taken.hosted->name(), host_.self.name, servers};
+  if (origin.backup) return RestoreIn(origin, taken, founding, path, std::move(machine));
+  const Result<Setup> setup = PrepareToFound(taken, founding, origin);
+  return setup ? service::MakeDirectory(taken.directory, *setup) : setup.error();
 }
 
 Joining Launcher::Complete(const ServiceOptions& taken, Joining joining) const {
@@ -114,9 +168,34 @@ Status Launcher::Delete(const std::string& group) const {
   const Result<ServiceOptions> taken = Take(group, {}, Use::kFiles);
   if (Status deleted = taken ? host_.directory.Delete(group) : taken.error(); !deleted.ok())
     return deleted;
+  if (const std::optional<ReplicaInfo> own = host_.groups.Describe(group)) NoteDeletion(*own);
   host_.journal.Forget(group);
   host_.groups.Forget(group);
   return host_.directory.EraseSetAside(group);
+}
+
+// A group is not lost if the programs of all its voters have deleted it.
+void Launcher::NoteDeletion(const ReplicaInfo& replica) const {
+  const auto version = host_.known.current();
+  Register news;
+  for (auto [key, record] : version->known.InstancesOf(replica.group)) {
+    if (!MayBeSame(key, replica.instance) || !record.homes.contains(host_.self.name)) continue;
+    record.homes[host_.self.name].has_deleted = true;
+    news.Note(replica.group, key, record);
+  }
+  static_cast<void>(host_.known.Merge(news));  // it grows no larger
+}
+
+// [N1] A founder with others notes that it was admitted before it sends or stores anything.
+Status Launcher::Discard(const std::string& group) const {
+  const Result<ServiceOptions> taken = Take(group, {}, Use::kFiles);
+  if (!taken) return taken.error();
+  if (!WaitsForFounders(taken->directory))
+    return {ErrorCode::kConflict, "its founder on this host may have taken part"};
+  if (Status discarded = host_.directory.Discard(group); !discarded.ok()) return discarded;
+  host_.journal.Forget(group);
+  host_.groups.Forget(group);
+  return Status::Ok();
 }
 
 // The directory first gets the end of its log from the journal, unless it is beyond that.
@@ -126,6 +205,7 @@ Status Launcher::SetAside(const std::string& group) const {
   if (const Status replayed = host_.journal.Replay(group); !replayed.ok())
     WithoutExceptions(taken->log)(
         Severity::kWarning, "what is set aside may lack the end of its log: " + replayed.message());
+  static_cast<void>(host_.directory.SetInUse(HasEnded(group)));  // a full disk must not stop this
   if (Status moved = host_.directory.SetAside(group); !moved.ok()) return moved;
   host_.journal.Forget(group);
   host_.groups.Forget(group);

@@ -6,15 +6,19 @@
 #include <string>
 #include <vector>
 
+#include "net/service/epoch.h"
 #include "net/service/host/groups.h"
 #include "net/service/host/host_journal.h"
 #include "net/service/host/host_network.h"
+#include "net/service/host/host_register.h"
 #include "storage/files/table_files.h"
 
 namespace paxos::service::detail {
 
 // kInvalidArgument in a callback or in a state machine.
 Status CheckMayWait();
+// It is a founder's directory, and has not been admitted (first_start.h).
+bool WaitsForFounders(const std::string& directory);
 
 class Launcher {
  public:
@@ -23,6 +27,7 @@ class Launcher {
     const HostOptions& options;  // with a log and both addresses
     const MemberInfo& self;
     HostDirectory& directory;
+    HostRegister& known;
     HostJournal& journal;
     HostNetwork& network;
     HostGroups& groups;
@@ -39,16 +44,28 @@ class Launcher {
   Result<ServiceOptions> Take(const std::string& group, const ServiceOptions& given, Use use) const;
   // Notes the group as its directory has it, or forgets it if it has none.
   void Note(const std::string& group, const ServerVerdict& verdict) const;
+  // The register says that the instance which this host has was replaced or deleted. It does not
+  // wait.
+  [[nodiscard]] bool HasEnded(const std::string& group) const;
 
   // ---- as in Host, for a group that is taken
   Status Init(const ServiceOptions& taken, const std::vector<std::string>& servers) const;
+  // With an epoch. `machine` is used up if `origin` names a backup, which `path` is then.
+  Status InitIn(const Origin& origin, const ServiceOptions& taken,
+                const std::vector<std::string>& servers, const std::string& path,
+                std::unique_ptr<ServiceMachine> machine) const;
   [[nodiscard]] Joining Complete(const ServiceOptions& taken, Joining joining) const;
 
   // ---- for a group that is not
   Status Delete(const std::string& group) const;
   Status SetAside(const std::string& group) const;
+  // kConflict if its founder may have taken part.
+  Status Discard(const std::string& group) const;
 
  private:
+  [[nodiscard]] Status CheckListsThisHost(const std::vector<std::string>& servers) const;
+  [[nodiscard]] Status CheckIsNewName(const std::string& group) const;
+  void NoteDeletion(const ReplicaInfo& replica) const;
   [[nodiscard]] ServiceOptions OptionsOf(const std::string& group, ServiceOptions options) const;
 
   const Parts host_;

@@ -4,6 +4,8 @@
 #include <thread>
 #include <utility>
 
+#include "net/service/admin.h"
+#include "net/service/names.h"
 #include "net/service/server/admission.h"
 #include "net/service/server/watched_machine.h"
 #include "paxos/health.h"
@@ -47,7 +49,8 @@ SupervisedGroup::SupervisedGroup(std::string name, const Launcher& launcher,
                                  storage::detail::ThreadPool& pool)
     : name_(std::move(name)),
       launcher_(launcher),
-      worker_(std::make_shared<storage::Worker>(&pool)) {}
+      worker_(std::make_shared<storage::Worker>(&pool)),
+      backup_(host().directory.IncomingPathOf(name_)) {}
 
 bool SupervisedGroup::IsInFactory() { return calls_factories; }
 
@@ -81,7 +84,7 @@ void SupervisedGroup::Say(Severity severity, const std::string& line) const {
 // ---- starting -------------------------------------------------------------------------------
 
 void SupervisedGroup::Start() {
-  if (service() != nullptr) return;
+  if (service() != nullptr || SetAsideIfEnded() || !host().groups.Describe(name_)) return;
   if (IsBarelyBegun(host().directory.PathOf(name_))) {
     host().groups.Forget(name_);
     return Say(Severity::kWarning,
@@ -149,15 +152,19 @@ Result<std::unique_ptr<ServiceMachine>> SupervisedGroup::MakeMachine() const try
   return StatusOfException();
 }
 
+ServiceOptions SupervisedGroup::GivenOptions() const {
+  calls_factories = true;
+  return host().options.options_of ? host().options.options_of(name_) : ServiceOptions{};
+}
+
 // The factory is asked first, so that no directory is made for a group that cannot run here.
 Status SupervisedGroup::Launch(const Preparation& prepare) try {
   if (Status dropped = DropService(); !dropped.ok()) return dropped;
   ++life_;
-  calls_factories = true;
   started_ = net::Now();
   start_time_ = {};
-  ServiceOptions options =
-      host().options.options_of ? host().options.options_of(name_) : ServiceOptions{};
+  ServiceOptions options = GivenOptions();
+  options.moved.insert(options.moved.end(), moved_.begin(), moved_.end());
   options.on_end = [then = Then(&SupervisedGroup::OnEnd),
                     tell = options.on_end](const Status& why) {
     then(why);
@@ -180,6 +187,66 @@ Status SupervisedGroup::Launch(const Preparation& prepare) try {
   return Status::Ok();
 } catch (...) {
   return StatusOfException();
+}
+
+// ---- founding under a claim ------------------------------------------------------------------
+
+Status SupervisedGroup::Obey(const SendBackup& order) {
+  Status status = backup_.Write(order.offset, order.bytes);
+  if (status.ok() && order.is_last) status = CheckIncomingBackup();
+  if (!status.ok()) backup_.Remove();
+  return status;
+}
+
+// A TMPDIR without room for a database says nothing about the backup.
+Status SupervisedGroup::CheckIncomingBackup() const try {
+  auto machine = MakeMachine();
+  const Result<BackupInfo> checked =
+      machine ? CheckBackup(backup_.path(), *std::move(machine), GivenOptions()) : machine.error();
+  return checked || checked.error().code() == ErrorCode::kOverloaded ? Status::Ok()
+                                                                     : checked.error();
+} catch (...) {
+  return StatusOfException();
+}
+
+Status SupervisedGroup::Obey(const FoundInstance& order) {
+  const NodeId founder = FounderIdIn(order.origin, name_, host().self.name);
+  const Result<Setup> found = ReadSetupEvenIfNearlyMade(host().directory.PathOf(name_));
+  if (found && found->self.node != founder)
+    return {ErrorCode::kUnavailable, "this host still has another group of that name"};
+  if (!found) founded_ = founder;
+  const auto make = [&](const ServiceOptions& taken, ServiceMachine& /*machine*/) {
+    if (order.origin.epoch == 0) return launcher_.Init(taken, order.servers);
+    auto loader = MakeMachine();
+    if (!loader) return loader.error();
+    return launcher_.InitIn(order.origin, taken, order.servers, backup_.path(), *std::move(loader));
+  };
+  Status made = found ? Adopt() : Make(make);
+  backup_.Remove();
+  return made;
+}
+
+Status SupervisedGroup::Obey(const UndoFounding& order) {
+  backup_.Remove();
+  if (order.node != founded_ || !WaitsForFounders(host().directory.PathOf(name_)))
+    return Status::Ok();
+  Status status = DropService();
+  if (status.ok()) status = launcher_.Discard(name_);
+  ++life_;
+  if (status.ok()) Say(Severity::kInfo, "its founding is undone");
+  if (!status.ok()) StartLater(status);
+  return status;
+}
+
+Status SupervisedGroup::Obey(const Readdress& order) {
+  for (const std::string& text : order.moved)
+    if (const Result<MemberInfo> server = ParseServer(text); !server) return server.error();
+  if (moved_ == order.moved || service() == nullptr) return Status::Ok();
+  moved_ = order.moved;
+  Say(Severity::kInfo, "it restarts, to look for its members at their hosts' new addresses");
+  Status started = Launch(FinishIfNearlyMade);
+  if (!started.ok()) StartLater(started);
+  return started;
 }
 
 // ---- joining --------------------------------------------------------------------------------
@@ -266,9 +333,18 @@ Status SupervisedGroup::SetAside() {
   if (status.ok()) status = launcher_.SetAside(name_);
   if (!status.ok()) return status;
   ++life_;
+  moved_.clear();
+  founded_ = {};
   Say(Severity::kInfo, "its directory is set aside in " + host().options.directory +
                            "/removed, until `quoratectl erase`");
   return status;
+}
+
+bool SupervisedGroup::SetAsideIfEnded() {
+  if (!launcher_.HasEnded(name_)) return false;
+  Say(Severity::kWarning, "the register says that this group was replaced or deleted");
+  SetAsideOrTryLater();
+  return true;
 }
 
 void SupervisedGroup::SetAsideOrTryLater() {

@@ -1,7 +1,7 @@
 // One group of a host with a factory, through all its lives:
 //
-//   no directory ── Found, Join ──> runs ── is removed, or is refused as a joiner ──> set aside
-//                                   │  ^
+//   no directory ── Found, Join ──> runs ── is removed, is refused as a joiner, ──> set aside
+//                                   │  ^       or its instance has ended
 //                             fails v  │ after a pause that doubles
 //                                  failed
 //
@@ -13,6 +13,7 @@
 #include <string>
 
 #include "net/service/host/host_protocol.h"
+#include "net/service/host/incoming_backup.h"
 #include "net/service/host/launcher.h"
 #include "net/service/server/setup.h"
 
@@ -41,6 +42,12 @@ class SupervisedGroup {
   Status Obey(const JoinReplica& order);
   Status Obey(const SetReplicaAside& order);
   Status Obey(const EraseSetAside& order);
+  Status Obey(const SendBackup& order);
+  Status Obey(const FoundInstance& order);
+  Status Obey(const UndoFounding& order);
+  Status Obey(const Readdress& order);
+  // Says whether the register has ended the instance that this host has.
+  bool SetAsideIfEnded();
 
  private:
   using Preparation = std::function<Status(const ServiceOptions& taken, ServiceMachine& machine)>;
@@ -48,6 +55,8 @@ class SupervisedGroup {
   [[nodiscard]] const Launcher::Parts& host() const { return launcher_.host(); }
   [[nodiscard]] bool HasDirectory() const;
   [[nodiscard]] Result<std::unique_ptr<ServiceMachine>> MakeMachine() const;
+  [[nodiscard]] ServiceOptions GivenOptions() const;
+  Status CheckIncomingBackup() const;
   Status Adopt();
   Status Make(const Preparation& make_directory);
   Status Launch(const Preparation& prepare);
@@ -70,7 +79,10 @@ class SupervisedGroup {
   const Launcher& launcher_;
   // Callbacks hold it weakly, since the program may keep a Service beyond its host.
   const std::shared_ptr<storage::Worker> worker_;
-  std::uint64_t life_ = 0;  // grows when what was planned no longer applies
+  IncomingBackup backup_;
+  std::vector<std::string> moved_;  // by a Readdress
+  NodeId founded_{};                // the founder that this process has made
+  std::uint64_t life_ = 0;          // grows when what was planned no longer applies
   MemberInfo self_;
   Instant started_{};
   Duration start_time_{};          // that the last start took

@@ -11,17 +11,17 @@ namespace paxos::service::detail {
 Supervisor::Supervisor(const Launcher& launcher)
     : launcher_(launcher), pool_(launcher.host().options.disk_threads, "q-supervisor") {}
 
-void Supervisor::StartAll() {
+void Supervisor::StartAll(const std::function<void()>& first) {
   net::detail::SharedPort& port = launcher_.host().network.peer_port();
-  const paxos::detail::MutexLock lock(mutex_);
-  for (const std::string& name : launcher_.host().groups.Names()) {
-    SupervisedGroup& group = groups_.try_emplace(name, name, launcher_, pool_).first->second;
-    port.BeginStart(ClusterIdOf(name));
-    group.worker().Do([&group, &port, name] {
-      group.Start();
-      port.EndStart(ClusterIdOf(name));
-    });
-  }
+  const std::vector<std::string> names = launcher_.host().groups.Names();
+  for (const std::string& name : names) port.BeginStart(ClusterIdOf(name));
+  first();
+  const auto start = [](SupervisedGroup& group) {
+    group.Start();
+    return Status::Ok();
+  };
+  for (const std::string& name : names)
+    Post(name, start, [&port, name](const Status& /*ok*/) { port.EndStart(ClusterIdOf(name)); });
 }
 
 void Supervisor::Post(const std::string& group, Step step,

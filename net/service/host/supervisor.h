@@ -17,8 +17,9 @@ class Supervisor {
 
   // `launcher` must outlive it.
   explicit Supervisor(const Launcher& launcher);
-  // Starts the groups that are noted, and returns at once.
-  void StartAll();
+  // Calls `first`, while peers see the groups that are noted starting. Then it starts them, without
+  // waiting.
+  void StartAll(const std::function<void()>& first);
 
   // The name has been checked. `then` is called on the supervisor's thread, unless Close comes
   // first.

@@ -160,10 +160,11 @@ Result<Setup> detail::PrepareToJoinWith(const ServiceOptions& options, const Joi
   return PrepareJoiner(options, joining, level, &*outline);
 }
 
-Result<Setup> detail::PrepareToFound(const ServiceOptions& options, const Founding& founding) {
+Result<Setup> detail::PrepareToFound(const ServiceOptions& options, const Founding& founding,
+                                     const Origin& origin) {
   if (Status given = CheckGiven(options); !given.ok()) return given;
-  Result<Setup> setup = SetupOfFounder(founding.cluster, founding.self, founding.servers,
-                                       options.tuning.replica.alpha);
+  Result<Setup> setup = SetupOfFounderIn(origin, founding.cluster, founding.self, founding.servers,
+                                         options.tuning.replica.alpha);
   if (!setup) return setup.error();
   const Result<Setup> found = ReadSetupEvenIfNearlyMade(options.directory);
   const bool is_same = found && Encode(*found) == Encode(*setup);

@@ -20,7 +20,8 @@ Status CheckGiven(const ServiceOptions& options);
 Result<Setup> PrepareToJoinWith(const ServiceOptions& options, const Joining& joining,
                                 ServiceMachine& machine);
 // The checks before a founder's directory is made.
-Result<Setup> PrepareToFound(const ServiceOptions& options, const Founding& founding);
+Result<Setup> PrepareToFound(const ServiceOptions& options, const Founding& founding,
+                             const Origin& origin = {});
 }  // namespace detail
 
 }  // namespace paxos::service

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/service/host/hosted_group.h"
+#include "net/service/names.h"
 #include "net/service/server/protection.h"
 #include "storage/files/file_system.h"
 
@@ -11,8 +12,7 @@ namespace paxos::service::detail {
 namespace {
 
 void WarnIfNotAtHost(const Log& log, const MemberInfo& known, const MemberInfo& host) {
-  if (known.peer_address == host.peer_address && known.client_address == host.client_address)
-    return;
+  if (HaveSameAddresses(known, host)) return;
   log(Severity::kWarning,
       "the others look for this server at " + known.peer_address + " and " + known.client_address +
           ", and not at its host. Tell them by UpdateMember, or by ServiceOptions::moved");
@@ -84,6 +84,16 @@ void WarnIfLeftBehind(const ServiceOptions& options, const MemberInfo& self,
               "the others look for this server at " + logged->peer_address + " and " +
                   logged->client_address +
                   ". To listen there, give them as ServiceOptions::peer_listen and client_listen");
+}
+
+std::map<NodeId, bool> MovesGivenTo(const Replica& replica) {
+  std::map<NodeId, bool> moved;
+  for (const MemberInfo& given : replica.options().known_members) {
+    const MemberInfo* const logged = replica.configurations().newest().Find(given.node);
+    if (given.has_moved && logged != nullptr)
+      moved[given.node] = logged->has_moved && HaveSameAddresses(*logged, given);
+  }
+  return moved;
 }
 
 std::uint32_t LevelOf(const ServiceOptions& options, const ServiceMachine& machine) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 
 #include "net/service/options.h"
@@ -25,5 +26,8 @@ std::uint32_t LevelOf(const ServiceOptions& options, const ServiceMachine& machi
 // Gives a machine on disk its folder in the data directory, which is made if it is missing. With
 // the `log` of a server, the database may be replaced (DiskState::OpenToServe).
 Status OpenDatabase(ServiceMachine& machine, const std::string& directory, const Log& log = {});
+
+// The members that ServiceOptions::moved names, and whether the log has the same addresses.
+std::map<NodeId, bool> MovesGivenTo(const Replica& replica);
 
 }  // namespace paxos::service::detail

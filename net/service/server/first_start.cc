@@ -71,8 +71,11 @@ void FirstStart::Ask(Founder& founder) {
 
 // The log is raised to the level at which members change only once every founder has taken part.
 void FirstStart::OnAnswer(Founder& founder, const Result<MembersReport>& report) {
-  if (report && (report->members.levels.core >= kMembersLevel ||
-                 std::ranges::count(report->heard_of, self_.node) > 0)) {
+  // A server from before a restore knows nothing of this founder.
+  const bool is_of_our_epoch =
+      report && detail::EpochOf(report->members.founders) == detail::EpochOf({self_.node});
+  if (is_of_our_epoch && (report->members.levels.core >= kMembersLevel ||
+                          std::ranges::count(report->heard_of, self_.node) > 0)) {
     return Decide({ErrorCode::kConflict,
                    self_.name +
                        " has been part of the cluster, and this empty disk would have forgotten "

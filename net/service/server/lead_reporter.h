@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "net/service/epoch.h"
 #include "net/service/options.h"
 
 namespace paxos::service::detail {
@@ -37,7 +38,8 @@ class LeadReporter {
     if (!calls_.IsEstablished()) return;
     ballot_ = replica().proposer().ballot();
     has_fence_ = true;
-    if (on_lead_) on_lead_(replica().learner().prefix().value());
+    const std::uint64_t epoch = EpochOf(replica().options().membership.voters());
+    if (on_lead_) on_lead_(FirstOfEpoch(epoch) + replica().learner().prefix().value());
   }
 
  private:

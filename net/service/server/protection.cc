@@ -45,7 +45,10 @@ Result<std::shared_ptr<net::Tls>> LoadTlsOf(const ServiceOptions& options, const
         "HostOptions::tls had no readable certificate of this host (tls.crt) at Host::Open, and "
         "has no folder for this group");
   if (!tls) return tls;
-  if (options.hosted) tls = (*tls)->ForGroup(options.hosted->name(), setup.cluster);
+  if (options.hosted) {
+    (*tls)->Refuse(options.hosted->ports().retired);
+    tls = (*tls)->ForGroup(options.hosted->name(), setup.cluster);
+  }
   const net::Certified wanted{setup.cluster, net::Certified::Role::kServer, setup.self.node};
   if ((*tls)->identity() == wanted) return tls;
   return Status(ErrorCode::kInvalidArgument,

@@ -118,6 +118,7 @@ Server::Server(net::Runtime& runtime, const ServiceOptions& options, const Shell
       on_members_(options.on_members) {
   sessions_.node().SliceBy(net::Slices{});  // for the reads that the loop answers itself
   ports_.LeadToLeaderOf(sessions_);
+  requests_.EndSessionsOfBackup(sessions.replica.membership);
   shell_.AmendStatusBy([this](NodeStatus& status) {
     if (first_start_)
       paxos::detail::AddWait(status, first_start_->WhyItWaits(), VerdictCause::kFounding);
@@ -163,6 +164,8 @@ detail::ServerMetrics Server::MeasureAt(NodeStatus current) const {
   metrics.requests = meters_.counts();
   metrics.sessions = open_sessions_;
   metrics.is_lead_chosen = placement_ && placement_->IsChosen();
+  metrics.instance = node().replica().instance();
+  metrics.moved = detail::MovesGivenTo(node().replica());
   return metrics;
 }
 

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "net/clock.h"
+#include "net/service/epoch.h"
 #include "net/tls/owned_nonce.h"
 
 namespace paxos::service::detail {
@@ -15,8 +16,14 @@ SessionRequests::SessionRequests(SessionServer& sessions, paxos::detail::ApplySc
   gate_.OwnNoncesBy(net::detail::OwnedNonce);
 }
 
+void SessionRequests::EndSessionsOfBackup(const Membership& founders) {
+  if (IsRestored(founders.voters()))
+    first_session_ = SessionId{FirstOfEpoch(EpochOf(founders.voters()))};
+}
+
 void SessionRequests::OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) {
   if (const std::optional<SessionId> session = paxos::detail::SessionNamedIn(body)) {
+    if (*session < first_session_) return SayExpired(asker);
     if (IsAdmitted(asker.connection, *session, is_admin)) return Act(asker, body);
     if (is_admin) return ActIfAdmitted(asker, body, {*session});
     return ActIfAdmitted(asker, body, {*session, OwnerOf(asker.connection)});
@@ -29,7 +36,8 @@ void SessionRequests::OnRequest(const Asker& asker, const SessionRequestBody& bo
 
 bool SessionRequests::TakeCall(const Asker& asker, const CallKey& key, std::string_view command,
                                bool is_admin) {
-  if (!IsAdmitted(asker.connection, key.session, is_admin) || apply_.NeedsUsers().value_or(true))
+  if (key.session < first_session_ || !IsAdmitted(asker.connection, key.session, is_admin) ||
+      apply_.NeedsUsers().value_or(true))
     return false;
   sessions_.SubmitEncoded(TimeOfCalls(), asker, key, command);
   return true;
@@ -60,12 +68,14 @@ void SessionRequests::ActIfAdmitted(const Asker& asker, const SessionRequestBody
       !apply_.Admit(asker.connection, call != nullptr ? call->payload.size() : 0))
     return events_.OnAnswer(asker, RetryReason::kOverloaded);
   gate_.Examine(net::Now(), asker, use, [this, body](const Asker& to, Finding finding) {
-    if (finding != Finding::kOwn)
-      return events_.OnAnswer(
-          to, EncodedResult{EncodeResult(SessionError::kExpired), sessions_.applied()});
+    if (finding != Finding::kOwn) return SayExpired(to);
     Act(to, body);
     called_at_.reset();  // the turn may be ending
   });
+}
+
+void SessionRequests::SayExpired(const Asker& to) {
+  events_.OnAnswer(to, EncodedResult{EncodeResult(SessionError::kExpired), sessions_.applied()});
 }
 
 void SessionRequests::Act(const Asker& asker, const SessionRequestBody& body) {

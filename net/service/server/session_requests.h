@@ -16,6 +16,8 @@ class SessionRequests {
   // All must outlive it. `events` gets the answers that the SessionServer does not give.
   SessionRequests(SessionServer& sessions, paxos::detail::ApplyScheduler& apply,
                   const ClientPorts& ports, SessionServerEvents& events);
+  // If the group was restored in an epoch (epoch.h), nobody may use them, so they expire.
+  void EndSessionsOfBackup(const Membership& founders);
 
   // ---- as in ClientPortEvents, for all but a Question
   void OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin);
@@ -36,6 +38,7 @@ class SessionRequests {
   [[nodiscard]] paxos::detail::SessionOwner OwnerOf(ConnectionId connection) const;
   void ActIfAdmitted(const Asker& asker, const SessionRequestBody& body,
                      const paxos::detail::SessionGate::Use& use);
+  void SayExpired(const Asker& to);
   void Act(const Asker& asker, const SessionRequestBody& body);
   void Submit(const Asker& asker, const SessionCall& call);
 
@@ -43,6 +46,7 @@ class SessionRequests {
   paxos::detail::ApplyScheduler& apply_;
   const ClientPorts& ports_;
   SessionServerEvents& events_;
+  SessionId first_session_{};  // those below it have come with a backup
   paxos::detail::SessionGate gate_{sessions_, events_};
   // By the connection of an ordinary user: the last session to which the gate has admitted it.
   HashIndex<ConnectionId, SessionId> admitted_;

@@ -1,5 +1,6 @@
 #include "net/service/server/setup.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <set>
 
@@ -52,6 +53,13 @@ std::string Setup::ClientAddressesOfOthers() const {
 
 Result<Setup> SetupOfFounder(const std::string& cluster, const std::string& self,
                              const std::vector<std::string>& servers, std::uint32_t alpha) {
+  return detail::SetupOfFounderIn({}, cluster, self, servers, alpha);
+}
+
+Result<Setup> detail::SetupOfFounderIn(const Origin& origin, const std::string& cluster,
+                                       const std::string& self,
+                                       const std::vector<std::string>& servers,
+                                       std::uint32_t alpha) {
   if (cluster.empty()) return Invalid("the cluster needs a name");
   if (servers.empty() || servers.size() > kVotersMax)
     return Invalid("a cluster has 1 to " + std::to_string(kVotersMax) + " servers; 3 are usual");
@@ -65,7 +73,10 @@ Result<Setup> SetupOfFounder(const std::string& cluster, const std::string& self
       if (!taken.insert(word).second)
         return Invalid("two servers have " + word + ": each needs its own name and addresses");
     }
-    server->node = FounderIdOf(cluster, server->name);
+    server->node = FounderIdIn(origin, cluster, server->name);
+    if (std::ranges::count(setup.founders, server->node) > 0)
+      return Invalid("the name " + server->name +
+                     " gives the id of another founder: choose another");
     setup.founders.push_back(server->node);
     names += (names.empty() ? "" : ", ") + server->name;
     if (server->name == self) {

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "net/service/epoch.h"
 #include "paxos/members/configuration.h"
 #include "paxos/members/genesis.h"
 #include "paxos/result.h"
@@ -43,6 +44,9 @@ Result<Setup> ReadSetup(const std::string& directory);
 Status ReplaceFile(const std::string& directory, const std::string& name, std::string_view bytes);
 
 namespace detail {
+Result<Setup> SetupOfFounderIn(const Origin& origin, const std::string& cluster,
+                               const std::string& self, const std::vector<std::string>& servers,
+                               std::uint32_t alpha);
 // MakeDirectory with more files, as storage::detail::DiskToMake::fill adds them.
 Status MakeDirectory(const std::string& directory, const Setup& setup,
                      const std::function<Status(const std::string& draft)>& fill);

@@ -13,7 +13,11 @@ int main(int argc, char** argv) {
   WorkloadKind services = RealKind(
       "services", [](World& world) { return MakeServices(world, DrawLedger(world.plan)); });
   services.percent = 20;
+  WorkloadKind fleet =
+      RealKind("fleet", [](World& world) { return MakeFleet(world, DrawLedger(world.plan)); });
+  fleet.percent = 15;
   WorkloadKind locks = RealKind("locks", MakeLockServers);
   locks.percent = 15;
-  return RunCommandLine(Workloads("realsim", {hosts, services, locks}), {argv + 1, argv + argc});
+  return RunCommandLine(Workloads("realsim", {hosts, services, locks, fleet}),
+                        {argv + 1, argv + argc});
 }

@@ -86,7 +86,8 @@ TEST_F(AdminClientTest, KeepsTheDataAndTheNameOfAGroupThatIsOutOfReach) {
   HostOf('c');
   EXPECT_TRUE(Says(MessageOf(Admin()->Erase("a")), "its data is kept"));
   EXPECT_TRUE(Has("host-a/removed/one/1"));
-  EXPECT_TRUE(Says(MessageOf(Admin()->Create({"one"}, {{"c"}, 1})), "has had a group"));
+  EXPECT_TRUE(
+      Says(MessageOf(Admin()->Create({"one"}, {{"c"}, 1})), "one may be lost: it was on b"));
 }
 
 TEST_F(AdminClientTest, DrainsAHostThatHasComeBackAndFindsNoneOfItsPeers) {

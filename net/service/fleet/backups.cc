@@ -1,0 +1,156 @@
+#include "net/service/fleet/backups.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <mutex>
+
+#include "net/service/admin/file_claim.h"
+#include "net/service/fleet/backup_list.h"
+#include "net/service/fleet/mismatches.h"
+#include "net/service/fleet/tasks.h"
+#include "net/service/host/directory.h"
+#include "storage/snapshots/snapshot_file.h"
+
+namespace paxos::service::detail {
+namespace {
+
+Status CheckNoneIsMissed(const Survey& survey, const Log& log) {
+  for (const HostInfo& host : survey.hosts) {
+    if (!host.trouble.ok() && !survey.groups.contains(""))
+      log(Severity::kWarning,
+          host.address + " does not answer, so any group that only it has is left out");
+  }
+  for (const Status& whole : {CheckMatchesRegister(survey), CheckNoGroupIsMissed(survey)})
+    if (!whole.ok()) return whole;
+  if (survey.groups.empty()) return {ErrorCode::kNotFound, "these hosts have no groups"};
+  return Status::Ok();
+}
+
+// What is known of the file that a new backup is about to replace.
+enum class Earlier : std::uint8_t {
+  kSameInstance,   // or there is none
+  kPerhapsSame,    // an id is missing, or these are lone services, which have no list
+  kNotListed,      // release 0.5 has written it, or Salvage
+  kEndedInstance,  // which was replaced or deleted, or has another name
+  kOtherInstance,
+};
+
+Earlier WhatIsIn(const BackupPlace& place, const BackupList& list, const Survey& survey,
+                 const std::string& group, bool has_list) {
+  if (!storage::Exists(place.FileOf(group)).value_or(true)) return Earlier::kSameInstance;
+  if (!has_list) return Earlier::kPerhapsSame;
+  const auto listed = list.groups.find(group);
+  if (listed == list.groups.end())
+    return place.is_folder || list.groups.empty() ? Earlier::kNotListed : Earlier::kEndedInstance;
+  const InstanceKey& now = survey.groups.at(group).instance;
+  if (now == listed->second && now.id != InstanceId{}) return Earlier::kSameInstance;
+  if (MayBeSame(now, listed->second)) return Earlier::kPerhapsSame;
+  return survey.known.HasEnded(group, listed->second) ? Earlier::kEndedInstance
+                                                      : Earlier::kOtherInstance;
+}
+
+Status RefuseToReplace(const std::string& file, const std::string& why) {
+  return {ErrorCode::kConflict, file + " is kept, since " + why +
+                                    ". Restore it, move it away, or back up to another place"};
+}
+
+// The old file has a second name before the new one takes its first.
+Status Replace(const std::string& file, const std::string& fresh, const BackupInfo& info,
+               Earlier earlier, const Log& log) {
+  storage::FileSystem& files = storage::FileSystem::Posix();
+  const auto old = storage::SnapshotReader::Open(file);
+  const BackupInfo before = old ? BackupInfoOf(old->snapshot()) : BackupInfo{};
+  if (earlier != Earlier::kEndedInstance && before.last_index > info.last_index)
+    return RefuseToReplace(file, "it has more commands than the group, and so is of another one");
+  if (old && earlier != Earlier::kPerhapsSame && before.tag != info.tag) {
+    const std::string kept = file + before.tag;
+    std::error_code error;
+    std::filesystem::create_hard_link(file, kept, error);
+    if (error && !storage::Exists(kept).value_or(false)) {
+      if (Status moved = files.Rename(file, kept); !moved.ok()) return moved;
+    }
+    log(Severity::kWarning, "the earlier backup is kept as " + kept + ", since it " +
+                                (earlier == Earlier::kNotListed ? "may be" : "is") +
+                                " of another group");
+  }
+  const Status placed = files.Rename(fresh, file);
+  return placed.ok() ? files.SyncDirectory(storage::DirectoryOf(file)) : placed;
+}
+
+Result<BackupInfo> BackUpInto(const std::string& file, const ClientOptions& options,
+                              Earlier earlier, const Log& log) {
+  if (earlier == Earlier::kSameInstance) return Backup(options, file);
+  if (earlier == Earlier::kOtherInstance)
+    return RefuseToReplace(file, "it is of another group of that name");
+  const std::string fresh = file + ".next";
+  const std::string lock = file + ".part";
+  FileClaim claim;
+  if (Status taken = claim.Take(lock, std::bind_front(log, Severity::kInfo)); !taken.ok())
+    return taken;
+  const Result<BackupInfo> info = Backup(options, fresh);
+  const Status placed = info ? Replace(file, fresh, *info, earlier, log) : info.error();
+  for (const std::string& left : {fresh, lock})
+    static_cast<void>(storage::FileSystem::Posix().Remove(left));
+  return placed.ok() ? info : placed;
+}
+
+}  // namespace
+
+Status ForEachGroup(const AdminClient& admin, const Survey& survey, const std::string& only,
+                    const GroupWork& work, const Log& log) {
+  if (only.empty() &&
+      std::ranges::any_of(survey.hosts, [](const auto& host) { return host.hidden > 0; }))
+    log(Severity::kInfo, "groups that the certificate does not name are left out");
+  if (const auto found = admin.OptionsOf(survey, only); !only.empty() && !found)
+    return found.error();
+  const auto run = [&](const std::string& group) {
+    const Result<ClientOptions> options = admin.OptionsOf(survey, group);
+    return options ? work(group, *options) : options.error();
+  };
+  std::vector<GroupTask> tasks;
+  for (const auto& [name, group] : survey.groups) {
+    if (!only.empty() && name != only) continue;
+    tasks.push_back({name.empty() ? "the cluster" : name, std::bind_front(run, name),
+                     group.leader.empty() ? kLeaderlessRisk : ""});
+  }
+  if (Status done = RunTasks(tasks, log); !done.ok()) return done;
+  return only.empty() ? CheckNoneIsMissed(survey, log) : CheckMatchesRegister(survey, only);
+}
+
+AdminClient::Backups BackUpGroups(const AdminClient& admin, const std::string& path,
+                                  const std::string& only, const Log& log) {
+  if (path.empty()) return {.status = {ErrorCode::kInvalidArgument, "the backup needs a path"}};
+  const Result<Survey> survey = admin.TakeSurvey();
+  if (!survey) return {.status = survey.error()};
+  std::error_code ignored;  // Backup says why it cannot write
+  const bool is_there = std::filesystem::is_directory(path, ignored);
+  const bool is_all = only.empty() && !(survey->groups.size() == 1 && survey->groups.contains(""));
+  const BackupPlace place{path, is_there || is_all};
+  const bool has_list = std::ranges::any_of(
+      survey->hosts, [](const HostInfo& host) { return host.trouble.ok() && !host.is_lone; });
+  const Result<BackupList> list = has_list ? ReadBackupList(place) : BackupList{};
+  if (!list) return {.status = list.error()};
+  if (place.is_folder && !is_there && !survey->groups.empty()) {
+    if (Status made = MakeIfMissing(path); !made.ok()) return {.status = made};
+  }
+  AdminClient::Backups backups;
+  BackupList written{.known = survey->known};
+  std::mutex mutex;
+  const auto save = [&](const std::string& group, const ClientOptions& options) {
+    const std::string file = place.FileOf(group);
+    const bool is_listed = has_list && !group.empty();
+    const Result<BackupInfo> info =
+        BackUpInto(file, options, WhatIsIn(place, *list, *survey, group, is_listed), log);
+    if (!info) return info.error();
+    const std::lock_guard lock(mutex);
+    backups.files[group] = {file, *info};
+    if (is_listed) written.groups[group] = survey->groups.at(group).instance;
+    return Status::Ok();
+  };
+  backups.status = ForEachGroup(admin, *survey, only, save, log);
+  if (written.groups.empty()) return backups;
+  if (Status listed = AddToBackupList(place, written); backups.status.ok()) backups.status = listed;
+  return backups;
+}
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,266 @@
+#include "net/service/fleet/ending.h"
+
+#include <algorithm>
+#include <set>
+
+#include "net/service/certificates.h"
+#include "net/service/client/inquiries.h"
+#include "net/service/fleet/claims.h"
+#include "net/service/fleet/mismatches.h"
+#include "net/service/fleet/plans.h"
+#include "net/service/host/directory.h"
+
+namespace paxos::service::detail {
+namespace {
+
+using GroupNames = AdminClient::Names;
+
+// What a command ends.
+struct EndingPlan {
+  Register news{};
+  GroupNames groups{};  // of which something was still to be ended
+};
+
+bool IsOnSomeHost(const Survey& survey, const std::string& group) {
+  return std::ranges::any_of(
+      survey.hosts, [&](const HostInfo& host) { return host.ReplicaOf(group) != nullptr; });
+}
+
+// An instance that was replaced gets the fate too, or the name would still be expected.
+void EndAllOf(const Survey& survey, const std::string& group, Fate fate, EndingPlan& ending) {
+  bool has_news = IsOnSomeHost(survey, group);
+  const auto end = [&](const InstanceKey& key, InstanceRecord record) {
+    has_news = has_news || record.fate < fate;
+    record.fate = std::max(record.fate, fate);
+    ending.news.Note(group, key, record);
+  };
+  for (const auto& [key, record] : survey.known.InstancesOf(group)) end(key, record);
+  for (const LivingInstance& each : LivingInstancesOf(survey, group)) end(each.key, each.record);
+  if (has_news) ending.groups.push_back(group);
+}
+
+Status EndTwin(const Survey& survey, const std::string& group, const std::string& instance,
+               EndingPlan& ending) {
+  for (const auto& [key, record] : survey.known.InstancesOf(group)) {
+    if (ShortText(key) != instance || record.fate == Fate::kLiving) continue;
+    ending.news.Note(group, key, record);
+    return Status::Ok();
+  }
+  for (LivingInstance each : LivingInstancesOf(survey, group)) {
+    if (ShortText(each.key) != instance) continue;
+    each.record.fate = Fate::kDeleted;
+    ending.news.Note(group, each.key, each.record);
+    ending.groups.push_back(group);
+    return Status::Ok();
+  }
+  return {ErrorCode::kNotFound, group + " has no instance " + instance};
+}
+
+Status PlanDeletion(const Surveyor& surveyor, const Survey& survey, const std::string& group,
+                    const std::string& instance, EndingPlan& ending) {
+  if (Status named = CheckGroupName(group); !named.ok()) return named.Annotate("group " + group);
+  if (survey.known.InstancesOf(group).empty() && !IsOnSomeHost(survey, group))
+    return surveyor.OptionsOf(survey, group).error();
+  if (Status can = CheckCanEnd(survey, group); !can.ok()) return can;
+  if (!instance.empty()) return EndTwin(survey, group, instance, ending);
+  EndAllOf(survey, group, Fate::kDeleted, ending);
+  return Status::Ok();
+}
+
+// A founding may have drawn its id meanwhile. Any other instance is not this command's to end.
+Register EndingsOfNewIds(const Survey& survey, const Register& ended) {
+  Register news;
+  for (const auto& [group, instances] : ended.groups()) {
+    for (LivingInstance each : LivingInstancesOf(survey, group)) {
+      for (const auto& [key, record] : instances) {
+        if (key.id != InstanceId{} || !MayBeSame(key, each.key)) continue;
+        each.record.fate = record.fate;
+        news.Note(group, each.key, each.record);
+      }
+    }
+  }
+  return news;
+}
+
+Status CheckIsBeyondHope(const Surveyor& surveyor, const Survey& survey, const std::string& group,
+                         AdminClient::Loss loss) {
+  if (Status single = CheckHasNoTwins(survey); !single.ok()) return single;
+  if (loss == AdminClient::Loss::kFounder) {
+    if (survey.groups.contains(group)) return CheckHasNeverServed(survey, group);
+    if (!survey.known.Expects(group)) return Status::Ok();
+    return {ErrorCode::kConflict, group + " has served, by what the register says"};
+  }
+  const auto options = surveyor.OptionsOf(survey, group);
+  if (options && (!survey.groups.at(group).leader.empty() || FetchMembers(*options, {})))
+    return {ErrorCode::kConflict, group + " has a majority"};
+  return Status::Ok();
+}
+
+// Those that answer get it first, since a key may be in the wrong hands.
+Status TellAllOfRetirement(const Surveyor& surveyor, const Survey& survey, const Register& news,
+                           const std::string& leaving_host) {
+  for (const HostInfo& host : survey.hosts) {
+    if (host.hidden > 0)
+      return {ErrorCode::kNotPermitted, "retiring takes a certificate that names all groups"};
+  }
+  if (Status told = surveyor.Publish(survey, news); !told.ok()) return told;
+  for (const HostInfo& host : survey.hosts) {
+    if (host.is_retired || host.is_gone || KeepsRegister(host) ||
+        (!leaving_host.empty() && host.self.name == leaving_host))
+      continue;
+    if (host.trouble.ok())
+      return {ErrorCode::kForeign, "the server at " + host.address +
+                                       " keeps no register, so the certificate still works there. "
+                                       "Only hosts do, from release 0.6 on"};
+    return {ErrorCode::kUnavailable,
+            SilenceOf(host).message() +
+                ". The others refuse the certificate, and tell that host when it is back"};
+  }
+  return Status::Ok();
+}
+
+Status CheckIsCertifiable(const std::string& name) {
+  if (net::IsCertifiableUser(name)) return Status::Ok();
+  return {ErrorCode::kInvalidArgument, "no certificate can name \"" + name + "\""};
+}
+
+}  // namespace
+
+Status CheckCanEnd(const Survey& survey, const std::string& group) {
+  for (const HostInfo& host : survey.hosts) {
+    const ReplicaInfo* const replica = host.is_retired ? nullptr : host.ReplicaOf(group);
+    if (replica == nullptr) continue;
+    if (!host.has_factory)
+      return {ErrorCode::kInvalidArgument,
+              host.self.name + " has " + group + ", and is no host with a factory"};
+    if (!KeepsRegister(host) && paxos::detail::IsAtWork(replica->verdict))
+      return {ErrorCode::kForeign, "host " + host.self.name + " has " + group +
+                                       ", and is too old to end a group that serves: upgrade it"};
+  }
+  return Status::Ok();
+}
+
+// A host of release 0.5 needs an order, and so does a directory that does not say what it is.
+Result<Survey> AwaitSetAside(const Surveyor& surveyor, const GroupNames& groups) {
+  constexpr int kPatiencesOfSettingAside = 3;
+  const auto check = [&](const Survey& survey) {
+    Status waits;
+    for (const HostInfo& host : survey.hosts) {
+      for (const std::string& group : groups) {
+        const ReplicaInfo* const replica = host.is_retired ? nullptr : host.ReplicaOf(group);
+        if (replica == nullptr) continue;
+        const bool is_unknown = replica->instance == InstanceKey{};
+        const bool is_wanted = is_unknown && !LivingInstancesOf(survey, group).empty();
+        if (is_unknown ? is_wanted : !survey.known.HasEnded(group, replica->instance)) continue;
+        waits = {ErrorCode::kUnavailable, "host " + host.self.name + " still has " + group};
+        if (KeepsRegister(host) && !is_unknown) continue;
+        const auto done = surveyor.LinkTo(host)->Ask({group, SetReplicaAside{replica->node}});
+        if (!done) return done.error().Annotate("host " + host.self.name);
+      }
+    }
+    return waits;
+  };
+  return surveyor.TakeUntil(check, kPatiencesOfSettingAside);
+}
+
+Result<GroupNames> DeleteGroups(const Surveyor& surveyor, const GroupNames& groups,
+                                const std::string& instance) {
+  Claims claims(surveyor, Claims::Purpose::kFounding);
+  EndingPlan ending;
+  Result<Survey> survey = claims.SurveyUntil([&](const Survey& found) {
+    ending = {};
+    for (const std::string& group : std::set(groups.begin(), groups.end())) {
+      if (Status planned = PlanDeletion(surveyor, found, group, instance, ending); !planned.ok())
+        return planned;
+    }
+    return instance.empty() ? CheckHasNoTwins(found) : Status::Ok();
+  });
+  if (!survey) return survey.error();
+  Register news = ending.news;
+  do {
+    if (Status told = surveyor.Publish(*survey, news); !told.ok()) return told;
+    if (survey = AwaitSetAside(surveyor, groups); !survey) return survey.error();
+    news = EndingsOfNewIds(*survey, news);
+  } while (!survey->known.Includes(news));
+  for (const HostInfo& host : survey->hosts) {
+    if (!host.trouble.ok() && !ending.groups.empty())
+      surveyor.Say(Severity::kWarning,
+                   SilenceOf(host).message() + ". The other hosts tell it when it is back");
+  }
+  return ending.groups;
+}
+
+Result<GroupNames> AbandonGroup(const Surveyor& surveyor, const std::string& group,
+                                AdminClient::Loss loss) {
+  Claims claims(surveyor, Claims::Purpose::kFounding);
+  const Result<Survey> survey = claims.SurveyUntil(
+      [&](const Survey& found) { return CheckIsBeyondHope(surveyor, found, group, loss); });
+  if (!survey) return survey.error();
+  EndingPlan ending;
+  EndAllOf(*survey, group, Fate::kAbandoned, ending);
+  for (const HostInfo& host : survey->hosts) {
+    const ReplicaInfo* const replica = host.ReplicaOf(group);
+    if (replica == nullptr || !paxos::detail::IsAtWork(replica->verdict)) continue;
+    return Status(ErrorCode::kUnavailable, group + " still serves on host " + host.self.name);
+  }
+  if (Status told = surveyor.Publish(*survey, ending.news); !told.ok()) return told;
+  for (const HostInfo& host : survey->hosts) {
+    const ReplicaInfo* const replica = host.ReplicaOf(group);
+    if (replica == nullptr) continue;
+    const auto done = surveyor.LinkTo(host)->Ask({group, SetReplicaAside{replica->node}});
+    if (!done) return done.error().Annotate("host " + host.self.name);
+  }
+  return ending.groups;
+}
+
+Result<std::string> RetireHost(const Surveyor& surveyor, const std::string& host) {
+  if (Status named = CheckIsCertifiable(host); !named.ok()) return named;
+  const Result<Survey> survey = surveyor.TakeUntil([&](const Survey& found) -> Status {
+    for (const auto& [name, group] : found.groups) {
+      if (MemberNamed(group.members, host) != nullptr)
+        return {ErrorCode::kConflict, host + " is a member of " + name + ": drain it first"};
+    }
+    for (const auto& [name, mismatch] : found.mismatches) {
+      for (const LivingInstance& each : LivingInstancesOf(found, name)) {
+        if (each.record.homes.contains(host) && !found.known.retired_hosts().contains(host))
+          return {ErrorCode::kConflict,
+                  host + " may have the only copy of a group: " + mismatch.status.message()};
+      }
+    }
+    const HostInfo* const same = found.FindHost(host);
+    if (same != nullptr && !same->is_retired && !same->replicas.empty())
+      return {ErrorCode::kConflict,
+              host + " has " + same->replicas.front().group + ": drain it first"};
+    for (const auto& [name, group] : found.groups) {
+      if (group.members.members.empty())
+        return {ErrorCode::kUnavailable, "no replica of " + name + " runs, so it may need " + host};
+    }
+    return Status::Ok();
+  });
+  if (!survey) return survey.error();
+  if (!CheckKnown(*survey, host).ok())
+    surveyor.Say(Severity::kWarning,
+                 "no group remembers a host " + host + ": check that you have spelled it right");
+  Register news;
+  news.RetireHost(host);
+  if (Status told = TellAllOfRetirement(surveyor, *survey, news, host); !told.ok()) return told;
+  return "host " + host + " is retired, and its name cannot be used again";
+}
+
+Result<std::string> RetireUser(const Surveyor& surveyor, const std::string& user) {
+  if (Status named = CheckIsCertifiable(user); !named.ok()) return named;
+  if (user == kAdminUser)
+    return Status(ErrorCode::kConflict,
+                  "nobody else could administer the hosts: replace the authority instead");
+  if (!surveyor.has_tls())
+    return Status(ErrorCode::kConflict, "without TLS the hosts know no users");
+  const Result<Survey> survey =
+      surveyor.TakeUntil([](const Survey& /*any*/) { return Status::Ok(); });
+  if (!survey) return survey.error();
+  Register news;
+  news.RetireUser(user);
+  if (Status told = TellAllOfRetirement(surveyor, *survey, news, ""); !told.ok()) return told;
+  return "user " + user + " is retired, and its name cannot be used again";
+}
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,94 @@
+#include "net/service/fleet/founding.h"
+
+#include "net/service/fleet/tasks.h"
+#include "net/service/names.h"
+
+namespace paxos::service::detail {
+namespace {
+
+bool HasItsInstanceId(const HostInfo& host, const ReplicaInfo& replica) {
+  return replica.instance.id != InstanceId{} || !KeepsRegister(host) ||
+         replica.members->levels.core < kInstanceLevel;
+}
+
+Status CheckAllServe(const Survey& survey, const std::vector<NewGroup>& groups) {
+  for (const NewGroup& group : groups) {
+    for (const MemberInfo& founder : group.founders) {
+      const HostInfo* const host = survey.FindHost(founder.name);
+      const ReplicaInfo* const replica = host != nullptr ? host->ReplicaOf(group.name) : nullptr;
+      if (replica != nullptr && replica->verdict.is_ready && replica->members &&
+          IsFounded(*replica->members) && HasItsInstanceId(*host, *replica))
+        continue;
+      return {ErrorCode::kUnavailable,
+              group.name + " on host " + founder.name + " is " +
+                  (replica != nullptr ? Describe(replica->verdict) : "out of reach")};
+    }
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+Result<AdminClient::Names> CreateGroups(const Surveyor& surveyor, const AdminClient::Names& groups,
+                                        const Placement& placement) {
+  Result<std::vector<NewGroup>> plan = std::vector<NewGroup>{};
+  Claims claims(surveyor, Claims::Purpose::kFounding);
+  const Result<Survey> survey = claims.SurveyUntil([&](const Survey& found) {
+    plan = PlanCreation(found, groups, placement);
+    return plan ? Status::Ok() : plan.error();
+  });
+  if (!survey) return survey.error();
+  surveyor.Share(*survey);
+  if (plan->empty()) return AdminClient::Names{};
+  AdminClient::Names created;
+  std::vector<GroupTask> tasks;
+  for (const NewGroup& group : *plan)
+    tasks.push_back({created.emplace_back(group.name),
+                     [&] { return FoundOnHosts(surveyor, *survey, claims, group); }, "a founder"});
+  if (Status made = RunTasks(tasks, surveyor.log()); !made.ok()) return made;
+  claims.Release();
+  const Result<Survey> after = AwaitFounding(surveyor, *plan);
+  if (!after) return after.error();
+  return created;
+}
+
+// After silence nothing is undone: the next run of the command goes on with the same founders.
+Status FoundOnHosts(const Surveyor& surveyor, const Survey& survey, const Claims& claims,
+                    const NewGroup& group) {
+  std::vector<std::string> servers;
+  servers.reserve(group.founders.size());
+  for (const MemberInfo& founder : group.founders) servers.push_back(ServerTextOf(founder));
+  for (const MemberInfo& founder : group.founders) {
+    const HostInfo& host = *survey.FindHost(founder.name);
+    HostRequest order{group.name, FoundReplica{servers}};
+    if (KeepsRegister(host)) order.body = FoundInstance{claims.token(), servers, group.origin};
+    const auto made =
+        (group.origin.backup ? surveyor.SlowLinkTo(host) : surveyor.LinkTo(host))->Ask(order);
+    if (made) continue;
+    if (made.error().code() != ErrorCode::kUnavailable)
+      UndoOnHosts(surveyor, survey, claims, group);
+    return made.error().Annotate("host " + founder.name);
+  }
+  return Status::Ok();
+}
+
+void UndoOnHosts(const Surveyor& surveyor, const Survey& survey, const Claims& claims,
+                 const NewGroup& group) {
+  for (const MemberInfo& founder : group.founders) {
+    const HostInfo& host = *survey.FindHost(founder.name);
+    if (!KeepsRegister(host)) continue;
+    const UndoFounding order{claims.token(), FounderIdIn(group.origin, group.name, founder.name)};
+    if (const auto undone = surveyor.LinkTo(host)->Ask({group.name, order}); !undone)
+      surveyor.Say(Severity::kWarning, group.name + " may be left on host " + founder.name + ": " +
+                                           undone.error().message());
+  }
+}
+
+Result<Survey> AwaitFounding(const Surveyor& surveyor, const std::vector<NewGroup>& groups) {
+  Result<Survey> after =
+      surveyor.TakeUntil([&](const Survey& found) { return CheckAllServe(found, groups); });
+  if (after) surveyor.Share(*after);
+  return after;
+}
+
+}  // namespace paxos::service::detail

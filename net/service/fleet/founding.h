@@ -1,0 +1,22 @@
+// Has hosts found groups, empty or with a backup.
+#pragma once
+
+#include <vector>
+
+#include "net/service/fleet/claims.h"
+#include "net/service/fleet/plans.h"
+
+namespace paxos::service::detail {
+
+Result<AdminClient::Names> CreateGroups(const Surveyor& surveyor, const AdminClient::Names& groups,
+                                        const Placement& placement);
+
+// Orders each founder to make its directory. If one refuses, the others undo theirs.
+Status FoundOnHosts(const Surveyor& surveyor, const Survey& survey, const Claims& claims,
+                    const NewGroup& group);
+void UndoOnHosts(const Surveyor& surveyor, const Survey& survey, const Claims& claims,
+                 const NewGroup& group);
+// Waits until all founders serve, and enters the groups into the register.
+Result<Survey> AwaitFounding(const Surveyor& surveyor, const std::vector<NewGroup>& groups);
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,135 @@
+#include "net/service/fleet/mismatches.h"
+
+#include <algorithm>
+#include <set>
+
+namespace paxos::service::detail {
+namespace {
+
+std::vector<std::string> HostNamesOf(const LivingInstance& instance) {
+  std::set<std::string> names;
+  for (const auto& [name, home] : instance.record.homes) names.insert(name);
+  for (const HostInfo* host : instance.hosts) names.insert(host->self.name);
+  return {names.begin(), names.end()};
+}
+
+Mismatch LossOf(const Survey& survey, const std::string& name,
+                const std::vector<LivingInstance>& living) {
+  const std::string advice = "`quoratectl restore` it, or `quoratectl delete` it";
+  if (living.empty())
+    return {Mismatch::Kind::kLost,
+            {ErrorCode::kDamaged, name + " is lost: its restore was interrupted, so repeat that"}};
+  const std::vector<std::string> homes = HostNamesOf(living.front());
+  const auto may_come_back = [&](const std::string& home) {
+    const HostInfo* const host = survey.FindHost(home);
+    return !survey.known.retired_hosts().contains(home) &&
+           (host == nullptr || (!host->trouble.ok() && !host->is_gone));
+  };
+  if (std::ranges::none_of(homes, may_come_back))
+    return {Mismatch::Kind::kLost,
+            {ErrorCode::kDamaged, name + " is lost: it was on " + ListOfNames(homes) +
+                                      ", and no host has it. " + advice}};
+  return {
+      Mismatch::Kind::kLost,
+      {ErrorCode::kUnavailable, name + " may be lost: it was on " + ListOfNames(homes) +
+                                    ", and no host that answers has it. Start them, or " + advice}};
+}
+
+Mismatch TwinsOf(const std::string& name, const std::vector<LivingInstance>& living) {
+  std::string text = name + " is the name of " + std::to_string(living.size()) + " groups: ";
+  for (const LivingInstance& each : living) {
+    text += "instance " + ShortText(each.key) + (each.hosts.empty() ? ", which was on " : " on ") +
+            ListOfNames(HostNamesOf(each)) + (&each == &living.back() ? ". " : "; ");
+  }
+  return {Mismatch::Kind::kTwins,
+          {ErrorCode::kDamaged,
+           text + "Choose the one to give up, and `quoratectl delete " + name + " --instance ID`"}};
+}
+
+void NoteLeftOvers(Survey& survey, const HostInfo& host) {
+  for (const ReplicaInfo& replica : host.replicas) {
+    if (!survey.known.HasEnded(replica.group, replica.instance)) continue;
+    const bool obeys = host.has_factory && KeepsRegister(host);
+    survey.mismatches.try_emplace(
+        replica.group,
+        Mismatch{Mismatch::Kind::kLeftOver,
+                 {ErrorCode::kUnavailable,
+                  "host " + host.self.name + " still has a group " + replica.group +
+                      " that was replaced or deleted. " +
+                      (obeys ? "If that lasts, `quoratectl repair` the host"
+                             : "Stop the host, and remove that group's directory")}});
+  }
+}
+
+}  // namespace
+
+std::vector<LivingInstance> LivingInstancesOf(const Survey& survey, const std::string& name) {
+  std::vector<LivingInstance> living;
+  for (const auto& [key, record] : survey.known.InstancesOf(name))
+    if (record.IsAlive()) living.push_back({key, record});
+  for (const HostInfo& host : survey.hosts) {
+    const ReplicaInfo* const replica = host.is_retired ? nullptr : host.ReplicaOf(name);
+    if (replica == nullptr || replica->instance.genesis == GenesisDigest{} ||
+        survey.known.HasEnded(name, replica->instance))
+      continue;
+    auto found = std::ranges::find_if(
+        living, [&](const LivingInstance& each) { return MayBeSame(each.key, replica->instance); });
+    if (found == living.end()) found = living.insert(living.end(), {replica->instance});
+    if (found->record.homes.empty() && replica->members)
+      found->record = RecordOf(*replica->members);
+    found->hosts.push_back(&host);
+  }
+  return living;
+}
+
+bool IsDeleted(const Survey& survey, const std::string& group) {
+  const Register::Instances& instances = survey.known.InstancesOf(group);
+  return !instances.empty() && !survey.groups.contains(group) &&
+         std::ranges::all_of(instances,
+                             [](const auto& each) { return each.second.fate == Fate::kDeleted; });
+}
+
+void CompareWithRegister(Survey& survey) {
+  std::set<std::string> homes;
+  const auto compare = [&](const std::string& name) {
+    const std::vector<LivingInstance> living = LivingInstancesOf(survey, name);
+    if (living.size() > 1) {
+      survey.mismatches[name] = TwinsOf(name, living);
+    } else if (!survey.groups.contains(name) && survey.known.Expects(name)) {
+      survey.mismatches[name] = LossOf(survey, name, living);
+    }
+    for (const LivingInstance& each : living)
+      for (const auto& [home, where] : each.record.homes)
+        if (each.hosts.empty()) homes.insert(home);
+  };
+  for (const auto& [name, instances] : survey.known.groups()) compare(name);
+  for (const auto& [name, group] : survey.groups)
+    if (!name.empty() && !survey.known.groups().contains(name)) compare(name);
+  for (HostInfo& host : survey.hosts) {
+    host.is_in_use = host.is_in_use || homes.contains(host.self.name);
+    NoteLeftOvers(survey, host);
+  }
+}
+
+Status CheckMatchesRegister(const Survey& survey, const std::string& only) {
+  const auto found = only.empty() ? survey.mismatches.begin() : survey.mismatches.find(only);
+  if (found == survey.mismatches.end()) return Status::Ok();
+  if (!only.empty() || survey.mismatches.size() == 1) return found->second.status;
+  return found->second.status.Annotate(std::to_string(survey.mismatches.size()) +
+                                       " names are not as the register says, such as this");
+}
+
+Status CheckHasNoTwins(const Survey& survey) {
+  for (const auto& [name, mismatch] : survey.mismatches)
+    if (mismatch.kind == Mismatch::Kind::kTwins)
+      return {ErrorCode::kConflict, mismatch.status.message()};
+  return Status::Ok();
+}
+
+std::string ListOfNames(const std::vector<std::string>& names) {
+  std::string list;
+  for (const std::string& name : names) list += (list.empty() ? "" : ", ") + name;
+  return list;
+}
+
+}  // namespace paxos::service::detail

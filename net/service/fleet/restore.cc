@@ -1,0 +1,263 @@
+#include "net/service/fleet/restore.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <mutex>
+#include <set>
+
+#include "net/service/fleet/backup_list.h"
+#include "net/service/fleet/ending.h"
+#include "net/service/fleet/founding.h"
+#include "net/service/fleet/mismatches.h"
+#include "net/service/fleet/restore_plan.h"
+#include "net/service/fleet/tasks.h"
+#include "net/service/host/directory.h"
+#include "storage/snapshots/snapshot_file.h"
+
+namespace paxos::service::detail {
+namespace {
+
+constexpr std::size_t kSentPartBytes = std::size_t{1} << 20;
+
+// A file stays when its group is deleted, and then counts only if it is asked for.
+Result<AdminClient::Names> GroupsIn(const BackupPlace& place, const BackupList& list) {
+  std::set<std::string> names;
+  for (const auto& [name, key] : list.groups) names.insert(name);
+  const Result<std::vector<std::string>> files =
+      place.is_folder ? storage::ListDirectory(place.path)
+                      : std::vector{std::filesystem::path(place.path).filename().string()};
+  if (!files) return files.error();
+  for (const std::string& file : *files) {
+    if (file.ends_with(kBackupSuffix) && (place.is_folder || names.empty()))
+      names.insert(file.substr(0, file.size() - kBackupSuffix.size()));
+  }
+  std::erase_if(names, [&](const std::string& name) {
+    return !CheckGroupName(name).ok() ||
+           (!list.known.InstancesOf(name).empty() && !list.known.Expects(name));
+  });
+  if (!names.empty()) return AdminClient::Names(names.begin(), names.end());
+  return Status(ErrorCode::kNotFound, place.is_folder
+                                          ? place.path + " has no file GROUP.backup"
+                                          : "name the group that " + place.path + " is for");
+}
+
+Result<BackupToRestore> ReadBackupOf(const std::string& group, const BackupPlace& place,
+                                     const BackupList& list) {
+  if (Status named = CheckGroupName(group); !named.ok()) return named.Annotate("group " + group);
+  const auto listed = list.groups.find(group);
+  if (!place.is_folder && !list.groups.empty() && listed == list.groups.end())
+    return Status(ErrorCode::kConflict,
+                  place.path + " is a backup of " + list.groups.begin()->first);
+  BackupToRestore backup{place.FileOf(group)};
+  const auto file = storage::detail::OpenBackupFile(backup.file);
+  if (!file) return file.error();
+  backup.checksum = ChecksumOf(file->snapshot());
+  backup.last_index = file->snapshot().position.last_index;
+  if (listed == list.groups.end()) return backup;
+  backup.instance = listed->second;
+  for (const auto& [key, record] : list.known.InstancesOf(group)) {
+    if (!MayBeSame(key, listed->second) || !backup.homes.empty()) continue;
+    for (const auto& [host, home] : record.homes) backup.homes.push_back(host);
+  }
+  return backup;
+}
+
+// To take over their register would end the groups that they serve.
+Status CheckNoOtherFleetAnswers(const Survey& ours, const Survey& with_backup) {
+  for (const HostInfo& host : with_backup.hosts) {
+    const auto is_same = [&](const HostInfo& each) {
+      return each.trouble.ok() && each.self == host.self;
+    };
+    if (!host.trouble.ok() || std::ranges::any_of(ours.hosts, is_same)) continue;
+    return {ErrorCode::kConflict,
+            "the backup is of a fleet whose host " + host.self.name + " runs at " + host.address +
+                ". Add that address to the endpoints. For a copy beside that fleet, add --copy"};
+  }
+  return Status::Ok();
+}
+
+Status SendFile(HostLink& link, const std::string& group, const std::string& path,
+                std::uint64_t token) {
+  auto file = storage::FileReader::Open(path);
+  if (!file) return file.error();
+  for (SendBackup part{token}; !part.is_last; part.offset += part.bytes.size()) {
+    const Result<std::string_view> bytes = file->Read(kSentPartBytes);
+    if (!bytes) return bytes.error();
+    part.bytes = *bytes;
+    part.is_last = bytes->size() < kSentPartBytes;
+    if (const auto sent = link.Ask({group, part}); !sent) return sent.error();
+  }
+  return Status::Ok();
+}
+
+class Restorer {
+ public:
+  Restorer(const Surveyor& surveyor, const Restoration& wish) : surveyor_(surveyor), wish_(wish) {}
+
+  Result<AdminClient::Names> Run() {
+    for (const auto step : {&Restorer::ReadBackups, &Restorer::Plan, &Restorer::SendAll,
+                            &Restorer::EndOldInstances, &Restorer::FoundAll, &Restorer::AwaitAll})
+      if (Status done = (this->*step)(); !done.ok()) return done;
+    if (failure_.ok()) return NamesOfGroups();
+    if (plan_.groups.empty()) return failure_;
+    return failure_.Annotate("only " + std::to_string(plan_.groups.size()) + " restored");
+  }
+
+ private:
+  // Of one group. The others go on.
+  void NoteFailure(const Status& why) {
+    if (failure_.ok())
+      failure_ = why;
+    else if (!why.ok())
+      surveyor_.Say(Severity::kWarning, why.message());
+  }
+
+  [[nodiscard]] AdminClient::Names NamesOfGroups() const {
+    AdminClient::Names names;
+    for (const NewGroup& group : plan_.groups) names.push_back(group.name);
+    return names;
+  }
+
+  Status ReadBackups() {
+    std::error_code is_missing;
+    const BackupPlace place{wish_.path, std::filesystem::is_directory(wish_.path, is_missing)};
+    if (!std::filesystem::exists(wish_.path, is_missing))
+      return {ErrorCode::kNotFound, "there is no file or folder \"" + wish_.path + "\""};
+    if (!place.is_folder && wish_.groups.size() > 1)
+      return {ErrorCode::kInvalidArgument, "a file is the backup of one group: give the folder"};
+    const Result<BackupList> list = ReadBackupList(place);
+    if (!list) return list.error();
+    const auto groups = wish_.groups.empty() ? GroupsIn(place, *list) : wish_.groups;
+    if (!groups) return groups.error();
+    for (const std::string& group : *groups) {
+      Result<BackupToRestore> backup = ReadBackupOf(group, place, *list);
+      if (!backup) NoteFailure(backup.error());
+      if (backup && wish_.is_copy) backup->instance.reset();
+      if (backup) backups_[group] = *std::move(backup);
+    }
+    known_ = wish_.is_copy ? list->known.OnlyRetired() : list->known;
+    return backups_.empty() ? failure_ : Status::Ok();
+  }
+
+  Status Plan() {
+    const Result<Survey> found = claims_.SurveyUntil([this](const Survey& ours) {
+      if (Status single = CheckHasNoTwins(ours); !single.ok()) return single;
+      Result<Survey> whole = ours.known.Includes(known_) ? ours : surveyor_.Take(known_);
+      if (!whole) return whole.error();
+      if (Status alone = CheckNoOtherFleetAnswers(ours, *whole); !alone.ok()) return alone;
+      Result<RestorePlan> plan = PlanRestore(*whole, backups_, wish_);
+      if (!plan) return plan.error();
+      survey_ = *std::move(whole);
+      plan_ = *std::move(plan);
+      return Status::Ok();
+    });
+    if (!found) return found.error();
+    for (const Status& refusal : plan_.refusals) NoteFailure(refusal);
+    if (!plan_.deleted.empty())
+      surveyor_.Say(
+          Severity::kWarning,
+          "these were deleted, and come back only if you name them: " + ListOfNames(plan_.deleted));
+    if (!plan_.kept.empty())
+      surveyor_.Say(Severity::kInfo, std::to_string(plan_.kept.size()) + " of " +
+                                         std::to_string(backups_.size()) +
+                                         " groups are not lost, and stay as they are");
+    return Status::Ok();
+  }
+
+  // Those for which it fails are left out of the later steps.
+  void ForEachNewGroup(const std::string& verb,
+                       const std::function<Status(const NewGroup&)>& work) {
+    std::mutex mutex;
+    std::set<std::string> done;
+    const auto run = [&](const NewGroup& group) {
+      Status status = work(group);
+      const std::lock_guard lock(mutex);
+      if (status.ok()) done.insert(group.name);
+      return status;
+    };
+    std::vector<GroupTask> tasks;
+    for (const NewGroup& group : plan_.groups)
+      tasks.push_back({verb + group.name, std::bind_front(run, group), "a founder"});
+    NoteFailure(RunTasks(tasks, surveyor_.log()));
+    std::erase_if(plan_.groups, [&](const NewGroup& group) { return !done.contains(group.name); });
+  }
+
+  Status SendAll() {
+    ForEachNewGroup("send ", [this](const NewGroup& group) {
+      for (const MemberInfo& founder : group.founders) {
+        const HostInfo& host = *survey_.FindHost(founder.name);
+        if (survey_.FindReplica(group.name, FounderIdIn(group.origin, group.name, founder.name)) !=
+            nullptr)
+          continue;
+        const Status sent = SendFile(*surveyor_.SlowLinkTo(host), group.name,
+                                     backups_.at(group.name).file, claims_.token());
+        if (sent.ok()) continue;
+        if (sent.code() != ErrorCode::kUnavailable) UndoOnHosts(surveyor_, survey_, claims_, group);
+        return sent.Annotate("host " + founder.name);
+      }
+      return Status::Ok();
+    });
+    return Status::Ok();
+  }
+
+  Status EndOldInstances() {
+    if (plan_.groups.empty()) return Status::Ok();
+    Register news = known_;
+    for (const NewGroup& group : plan_.groups) {
+      if (!plan_.endings.contains(group.name)) continue;
+      news.Merge(plan_.endings.at(group.name));
+      if (survey_.groups.contains(group.name))
+        surveyor_.Say(Severity::kWarning, "what is left of " + group.name +
+                                              " is set aside, and may be newer than the backup");
+    }
+    if (Status told = surveyor_.Publish(survey_, news); !told.ok()) return told;
+    const Result<Survey> after = AwaitSetAside(surveyor_, NamesOfGroups());
+    return after ? Status::Ok() : after.error();
+  }
+
+  Status FoundAll() {
+    ForEachNewGroup("found ", [this](const NewGroup& group) {
+      return FoundOnHosts(surveyor_, survey_, claims_, group);
+    });
+    return Status::Ok();
+  }
+
+  // The claims last, or another restore could take a group that is not founded yet for lost.
+  Status AwaitAll() {
+    if (const Result<Survey> founded = AwaitFounding(surveyor_, plan_.groups); !founded)
+      return founded.error();
+    const Result<Survey> after = surveyor_.TakeUntil([this](const Survey& found) -> Status {
+      for (const std::string& name : plan_.kept) {
+        const auto group = found.groups.find(name);
+        if (group != found.groups.end() && 2 * group->second.ready_voters > group->second.voters)
+          continue;
+        return {ErrorCode::kUnavailable,
+                name +
+                    " does not serve, but most of its directories are there, so it is not "
+                    "restored. To give these up, `quoratectl abandon " +
+                    name + " --lost`"};
+      }
+      return Status::Ok();
+    });
+    if (!after) NoteFailure(after.error());
+    if (after && wish_.groups.empty() && failure_.ok()) NoteFailure(CheckMatchesRegister(*after));
+    return Status::Ok();
+  }
+
+  const Surveyor& surveyor_;
+  const Restoration& wish_;
+  Claims claims_{surveyor_, Claims::Purpose::kFounding};
+  std::map<std::string, BackupToRestore> backups_;
+  Register known_;  // that has come with them
+  Survey survey_;
+  RestorePlan plan_;
+  Status failure_;
+};
+
+}  // namespace
+
+Result<AdminClient::Names> RestoreGroups(const Surveyor& surveyor, const Restoration& wish) {
+  return Restorer(surveyor, wish).Run();
+}
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,16 @@
+// AdminClient::Restore. docs/internals/fleet.md says why each step can be interrupted.
+//
+//   1. claim the hosts, and plan          nothing has changed
+//   2. send the backups to the founders   each shows that its program can load them
+//   3. end the old instances              what is left of them is set aside
+//   4. found the new ones, and wait       they enter the register
+#pragma once
+
+#include "net/service/admin_client.h"
+#include "net/service/fleet/surveyor.h"
+
+namespace paxos::service::detail {
+
+Result<AdminClient::Names> RestoreGroups(const Surveyor& surveyor, const Restoration& wish);
+
+}  // namespace paxos::service::detail

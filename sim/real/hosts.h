@@ -1,0 +1,46 @@
+// Hosts with a factory, whose groups the operator creates, moves and repairs as quoratectl does.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "net/service/certificates.h"
+#include "net/service/host.h"
+#include "sim/real/machine_deployment.h"
+
+namespace paxos::sim::real {
+
+class Hosts : public MachineDeployment {
+ public:
+  // `servers` 0: three or four.
+  Hosts(World& world, MachineTest<> test, Random random, std::size_t servers = 0);
+
+  [[nodiscard]] std::size_t servers() const override { return servers_; }
+  Status Prepare() const override;
+  [[nodiscard]] int Serve(Server& server) const override;
+  Status RunClient(std::size_t client) const override;
+
+  // ---- the operator
+  Status Found() const override;
+  Status Repair(Server& server) const override;
+  std::vector<Command> CommandsOf(const Fault& fault) override;
+
+ protected:
+  // No client calls a group of this name.
+  static constexpr const char* kSpareGroup = "gx";
+
+  Status Issue(service::Holder holder, const std::string& name) const;
+  [[nodiscard]] Command Changing(std::string text, AdminWork work) const;
+
+ private:
+  [[nodiscard]] service::HostOptions OptionsOf(const Server& server) const;
+  [[nodiscard]] Command MoveAway(std::size_t group, const std::string& from) const;
+  [[nodiscard]] std::vector<Command> ShrinkAndGrow(std::size_t number,
+                                                   const std::string& host) const;
+
+  const std::size_t servers_;
+  const bool has_journal_;
+  const bool switches_journal_;  // each start draws it anew
+};
+
+}  // namespace paxos::sim::real

@@ -1,0 +1,408 @@
+// The register at work: lost groups, twins, backups, restores, deletions and retirements.
+#include <fstream>
+#include <future>
+
+#include "net/service/admin.h"
+#include "net/service/fleet/backup_list.h"
+#include "net/service/groups_client.h"
+#include "net/service/names.h"
+#include "storage/seal.h"
+#include "test_paths.h"
+#include "tests/net/service/fleet.h"
+
+namespace paxos::service::restore_test {
+namespace {
+
+namespace fs = std::filesystem;
+using Names = AdminClient::Names;
+
+class RestoreTest : public FleetTest {
+ protected:
+  ~RestoreTest() override { hosts_.clear(); }
+
+  std::string Backups() const { return folder_ / "backups"; }
+  std::string DataOf(char host) const { return folder_ / (std::string("host-") + host); }
+  void BackUp() { ASSERT_EQ(Admin()->BackUp(Backups()).status, Status::Ok()); }
+  // `part` of each one's directory is lost.
+  void Lose(const std::string& hosts, const std::string& part = "") {
+    for (const char host : hosts) StopHost(host);
+    for (const char host : hosts) fs::remove_all(DataOf(host) + part);
+    for (const char host : hosts) HostOf(host);
+  }
+  std::unique_ptr<AdminClient> AdminAt(const std::string& hosts, Duration patience = kPatience) {
+    return *AdminClient::Make({.servers = AddressesOf(hosts),
+                               .tls = Certify("", Holder::kUser, kAdminUser),
+                               .timeout = patience,
+                               .log = lines_.log()});
+  }
+  std::string AddressesOf(const std::string& hosts) const {
+    std::string servers;
+    for (const char host : hosts) servers += "," + ClientAddress(host);
+    return servers.substr(1);
+  }
+  std::string CountAt(const std::string& hosts, const std::string& group) {
+    ClientOptions options = ClientFor(group);
+    options.servers = AddressesOf(hosts);
+    const Result<std::string> sum = (*Client::Make(options))->Call("add").get();
+    return sum ? *sum : sum.error().message();
+  }
+  std::string MismatchOf(const std::string& group) {
+    const Survey survey = *Admin()->TakeSurvey();
+    return survey.mismatches.contains(group) ? ShortText(survey.mismatches.at(group).kind) : "none";
+  }
+  void UseTls() { has_tls_ = has_host_certificates_ = true; }
+};
+
+TEST_F(RestoreTest, ALostGroupIsShownIsNotMadeAnewAndComesBackAlone) {
+  Create({"one", "two"}, "abc");
+  EXPECT_EQ(Count("one") + Count("two"), "11");
+  BackUp();
+  EXPECT_EQ(Count("two"), "2");
+  Lose("abc", "/groups/one");
+  EXPECT_EQ(MismatchOf("one"), "lost");
+  EXPECT_TRUE(Says(MessageOf(Admin()->Create({"one"})), "one is lost: it was on a, b, c"));
+  EXPECT_EQ(Init('a', "one", "abc").code(), ErrorCode::kConflict);
+  EXPECT_EQ(Admin()->BackUp(folder_ / "elsewhere").status.code(), ErrorCode::kDamaged);
+  EXPECT_TRUE(IsRefusedWith("one", "no such group"));
+
+  EXPECT_EQ(*Admin()->Restore({Backups()}), Names{"one"});
+  EXPECT_EQ(*Admin()->Restore({Backups()}), Names{});
+  EXPECT_EQ(*Admin()->Restore({Backups(), {"one"}}), Names{});
+  EXPECT_TRUE(Says(MessageOf(Admin()->Restore({Backups(), {"two"}})), "two is not lost"));
+  EXPECT_EQ(Count("one") + Count("two"), "23");
+  EXPECT_EQ(MismatchOf("one"), "none");
+}
+
+TEST_F(RestoreTest, ARunningClientGoesOnWithANewSessionAndFencesRise) {
+  const auto fence = std::make_shared<std::atomic<std::uint64_t>>();
+  host_options_.options_of = [fence](const std::string& /*group*/) {
+    return ServiceOptions{.on_lead = [fence](std::optional<std::uint64_t> given) {
+      if (given) *fence = *given;
+    }};
+  };
+  UseTls();
+  Create({"one"}, "abc");
+  const auto client = *Client::Make(ClientFor("one"));
+  EXPECT_EQ(*client->Call("add").get(), "1");
+  BackUp();
+  for (int round = 0; round < 2; ++round) {
+    const std::uint64_t before = *fence;
+    Lose("abc");
+    // Without a register, only the clock or the operator knows of the last restore.
+    const std::uint64_t epoch = round == 0 ? 0 : before / 1'000'000 + 1;
+    ASSERT_EQ(MessageOf(Admin()->Restore({.path = Backups(), .epoch = epoch})), "no error");
+    Result<std::string> sum = client->Call("add").get();
+    if (!sum) sum = client->Call("add").get();  // the first may still name the old session
+    EXPECT_EQ(sum.value_or(MessageOf(sum)), "2");
+    EXPECT_GT(*fence, before);
+  }
+  ASSERT_EQ(*Admin()->Delete({"one"}), Names{"one"});
+  EXPECT_TRUE(Says(MessageOf(Admin()->Restore({.path = Backups(), .groups = {"one"}, .epoch = 5})),
+                   "needs a higher one"));
+}
+
+TEST_F(RestoreTest, ASilentHostMustBeNamedAndIsSetAsideWhenItComesBack) {
+  Create({"one"}, "ab");
+  EXPECT_EQ(Count("one"), "1");
+  BackUp();
+  for (const char host : {'a', 'b'}) StopHost(host);
+  for (const char host : {'c', 'd'}) HostOf(host);
+  EXPECT_TRUE(IsRefusedFor("--gone a,b", [&](auto& admin) { return admin.Restore({Backups()}); }));
+  EXPECT_FALSE(Has("host-c/register"));
+  ASSERT_EQ(MessageOf(Admin()->Restore({.path = Backups(), .gone = {"a", "b"}})), "no error");
+  EXPECT_EQ(CountAt("cd", "one"), "2");
+  for (const char host : {'a', 'b'}) HostOf(host);
+  EXPECT_TRUE(
+      Eventually([&] { return Has("host-a/removed/one/1") && Has("host-b/removed/one/1"); }));
+  EXPECT_EQ(CountAt("abcd", "one"), "3");
+}
+
+TEST_F(RestoreTest, ACopyLeavesTheFleetOfItsBackupAlone) {
+  Create({"one"}, "ab");
+  EXPECT_EQ(Count("one"), "1");
+  BackUp();
+  for (const char host : {'c', 'd'}) HostOf(host);
+  EXPECT_TRUE(
+      Says(MessageOf(AdminAt("cd")->Restore({.path = Backups(), .gone = {"a", "b"}})), "--copy"));
+  ASSERT_EQ(MessageOf(AdminAt("cd")->Restore({.path = Backups(), .is_copy = true})), "no error");
+  EXPECT_EQ(CountAt("cd", "one"), "2");
+  EXPECT_EQ(CountAt("ab", "one"), "2");
+  EXPECT_EQ(MismatchOf("one"), "twins");
+  EXPECT_TRUE(Says(MessageOf(Admin()->Delete({"one"})), "--instance"));
+  // A command that sees both does not make them one fleet.
+  EXPECT_TRUE(Says(MessageOf(Admin()->Create({"two"})), "is the name of 2 groups"));
+  EXPECT_EQ(MessageOf(Admin()->Drain("d", {"c"})).find("no error"), std::string::npos);
+  EXPECT_TRUE(AdminAt("ab")->TakeSurvey()->mismatches.empty());
+  const std::string copy = ShortText(AdminAt("cd")->TakeSurvey()->groups.at("one").instance);
+  EXPECT_EQ(*Admin()->Delete({"one"}, copy), Names{"one"});
+  EXPECT_EQ(*Admin()->Delete({"one"}, copy), Names{});
+  EXPECT_EQ(CountAt("abcd", "one"), "3");
+}
+
+TEST_F(RestoreTest, AMinorityIsSetAsideAndAMajorityIsNeverReplaced) {
+  Create({"one"}, "abc");
+  BackUp();
+  for (const char host : {'b', 'c'}) StopHost(host);
+  factory_throws_ = true;
+  for (const char host : {'b', 'c'}) ASSERT_TRUE(Becomes(host, "one", ServerState::kFailed));
+  EXPECT_TRUE(IsRefusedFor("most of its directories",
+                           [&](auto& admin) { return admin.Restore({Backups()}); }));
+  Lose("bc");
+  ASSERT_TRUE(Becomes('a', "one", ServerState::kWaiting));
+  EXPECT_TRUE(Says(MessageOf(Admin()->Restore({Backups()})), "out of tallies"));
+  EXPECT_FALSE(Has("host-a/removed"));
+  factory_throws_ = false;
+  EXPECT_EQ(MessageOf(Admin()->Restore({Backups()})), "no error");
+  EXPECT_TRUE(Has("host-a/removed/one/1/identity"));
+  EXPECT_TRUE(fs::is_empty(DataOf('a') + "/incoming"));
+  EXPECT_EQ(MembersOf("one"), "abc");
+}
+
+TEST_F(RestoreTest, ABackupOfAnotherInstanceIsNeverReplaced) {
+  Create({"one"}, "a");
+  EXPECT_EQ(Count("one"), "1");
+  BackUp();
+  const std::string file = Backups() + "/one.backup";
+  const std::string tag = CheckBackup(file)->tag;
+  Lose("a");
+  Create({"one"}, "a");
+  EXPECT_TRUE(Says(Admin()->BackUp(Backups()).status.message(), "is of another group"));
+  EXPECT_TRUE(Says(MessageOf(Admin()->Restore({Backups()})), "made in its place"));
+  fs::remove(Backups() + "/groups.list");  // as release 0.5 has left it
+  EXPECT_TRUE(Says(Admin()->BackUp(Backups()).status.message(), "has more commands"));
+  EXPECT_EQ(CheckBackup(file)->tag, tag);
+
+  ASSERT_EQ(*Admin()->Delete({"one"}), Names{"one"});
+  EXPECT_EQ(*Admin()->Restore({Backups()}), Names{});
+  ASSERT_EQ(MessageOf(Admin()->Restore({.path = Backups(), .groups = {"one"}, .replicas = 1})),
+            "no error");
+  EXPECT_EQ(Count("one"), "2");
+  BackUp();
+  EXPECT_EQ(CheckBackup(file + tag)->tag, tag);
+  EXPECT_NE(CheckBackup(file)->tag, tag);
+}
+
+TEST_F(RestoreTest, AGroupThatServesOnHostsThatAreNotListedIsNotReplaced) {
+  Create({"one"}, "abc");
+  BackUp();
+  StopHost('a');
+  factory_throws_ = true;
+  ASSERT_TRUE(Becomes('a', "one", ServerState::kFailed));
+  EXPECT_EQ(AdminAt("a")->Restore({.path = Backups(), .replicas = 1}).value_or(Names{"failed"}),
+            Names{});
+  EXPECT_EQ(CountAt("bc", "one"), "1");
+}
+
+TEST_F(RestoreTest, ACreateThatIsGivenOnlyOtherHostsMakesNoTwin) {
+  HostOf('b');
+  Create({"one"}, "a");
+  EXPECT_TRUE(Says(MessageOf(AdminAt("b")->Create({"one"}, {.replicas = 1})), "one exists on a"));
+}
+
+TEST_F(RestoreTest, OneFileIsTheBackupOfTheLastGroupThatWasSavedIntoIt) {
+  Create({"one", "two"}, "a");
+  EXPECT_EQ(Count("one"), "1");
+  const std::string file = folder_ / "saved";
+  const std::string tag = Admin()->BackUp(file, "one").files.at("one").info.tag;
+  EXPECT_EQ(Admin()->BackUp(file, "two").status, Status::Ok());
+  EXPECT_TRUE(fs::exists(file + tag));
+  Lose("a");
+  EXPECT_TRUE(Says(MessageOf(Admin()->Restore({file, {"one"}})), "is a backup of two"));
+  EXPECT_TRUE(Says(MessageOf(Admin()->Restore({file})), "one is lost"));
+  EXPECT_EQ(Count("two"), "1");
+}
+
+TEST_F(RestoreTest, ADamagedFileHoldsUpNoOtherGroup) {
+  Create({"one", "two"}, "a");
+  BackUp();
+  Lose("a");
+  fs::resize_file(Backups() + "/one.backup", 10);
+  EXPECT_EQ(Admin()->Restore({Backups()}).error().code(), ErrorCode::kDamaged);
+  EXPECT_EQ(Count("two"), "1");
+  EXPECT_EQ(MismatchOf("one"), "lost");
+}
+
+TEST_F(RestoreTest, ADeletedGroupEndsOnAHostThatWasDownAndItsNameIsFree) {
+  Create({"one"}, "abc");
+  EXPECT_EQ(Count("one"), "1");
+  StopHost('c');
+  EXPECT_EQ(Admin()->Delete({"two"}).error().code(), ErrorCode::kNotFound);
+  EXPECT_EQ(*Admin()->Delete({"one"}), Names{"one"});
+  EXPECT_EQ(*Admin()->Delete({"one"}), Names{});
+  HostOf('c');
+  EXPECT_TRUE(Eventually([&] { return Has("host-c/removed/one/1"); }));
+  EXPECT_EQ(*Admin()->Erase("a"), Names{"one"});
+  EXPECT_EQ(MessageOf(Admin()->Create({"one"})), "no error");
+  EXPECT_EQ(Count("one"), "1");
+}
+
+TEST_F(RestoreTest, AGroupThatItsProgramsHaveDeletedIsNotLost) {
+  host_options_.make_machine = nullptr;
+  FoundGroup("one", "ab");
+  for (const std::string host : {"a", "b"})
+    ASSERT_TRUE(Eventually([&] { return Has("host-" + host + "/register"); }));
+  groups_.clear();
+  for (const char host : {'a', 'b'}) ASSERT_EQ(HostOf(host).Delete("one"), Status::Ok());
+  EXPECT_EQ(MismatchOf("one"), "none");
+}
+
+TEST_F(RestoreTest, ATaggedGroupKeepsItsPlainNameFromBeingCreated) {
+  Create({"one"}, "a");
+  BackUp();
+  const std::string file = Backups() + "/one.backup";
+  const std::string tagged = "one" + CheckBackup(file)->tag;
+  ASSERT_EQ(Restore({.directory = DataOf('b') + "/groups/" + tagged}, {tagged, "b", {Server('b')}},
+                    file, std::make_unique<Tally>()),
+            Status::Ok());
+  ASSERT_TRUE(Becomes('b', tagged, ServerState::kServing));
+  EXPECT_TRUE(Says(MessageOf(AdminAt("b")->Create({"one"}, {.replicas = 1})), "was restored as"));
+  EXPECT_EQ(*Admin()->Create({"one"}, {.replicas = 1}), Names{});
+  EXPECT_TRUE(Admin()->TakeSurvey()->mismatches.empty());
+}
+
+TEST_F(RestoreTest, ACreateThatOneHostRefusesLeavesNothing) {
+  for (const char host : {'a', 'b'}) HostOf(host);
+  host_options_.groups_max = 1;
+  const auto sound = std::exchange(host_options_.make_machine,
+                                   [](const std::string& /*group*/) { return nullptr; });
+  HostOf('c');
+  EXPECT_TRUE(Says(MessageOf(Admin()->Create({"one", "two"})), "has room for 1 more"));
+  EXPECT_TRUE(Says(MessageOf(Admin()->Create({"one"})), "no state machine"));
+  EXPECT_TRUE(Admin()->TakeSurvey()->groups.empty());
+  EXPECT_EQ(MessageOf(Admin()->Create({"one"}, {{"a", "b"}, 2})), "no error");
+}
+
+TEST_F(RestoreTest, TwoDrainsMoveNothingOntoEachOther) {
+  Create({"g0", "g1", "g2", "g3"}, "ab");
+  for (const char host : {'c', 'd'}) HostOf(host);
+  detail::HostLink other(ClientAddress('b'), nullptr, kPatience);
+  const auto claim = [&] { return other.Ask({.body = detail::ClaimHost{1, true}}).has_value(); };
+  ASSERT_TRUE(claim());
+  EXPECT_TRUE(
+      Says(MessageOf(Tell('b', {"g9", detail::JoinReplica{ClientAddress('a')}})), "being drained"));
+  auto of_b = std::async(std::launch::async, [admin = Admin()] { return admin->Drain("b"); });
+  EXPECT_EQ(MessageOf(Admin()->Drain("a")), "no error");
+  EXPECT_EQ(MessageOf(of_b.get()), "no error");
+  for (const char host : {'a', 'b'}) EXPECT_TRUE(HostOf(host).verdicts().empty());
+  EXPECT_EQ(*Admin()->Balance(), AdminClient::Moves{});
+}
+
+TEST_F(RestoreTest, AllHostsMoveWithRepairAlone) {
+  Create({"one"}, "ab");
+  EXPECT_EQ(Count("one"), "1");
+  const auto start_elsewhere = [&] {
+    hosts_.clear();
+    for (const auto& [name, place] : {std::pair('a', 'c'), std::pair('b', 'd')}) {
+      HostOptions moved = host_options_;
+      moved.directory = DataOf(name);
+      moved.self = name + Server(place).substr(1);
+      moved.log = lines_.log();
+      hosts_[place] = *Host::Open(moved);
+    }
+  };
+  start_elsewhere();
+  for (const char* host : {"a", "b"}) ASSERT_EQ(MessageOf(Admin()->Repair(host)), "no error");
+  EXPECT_EQ(*Admin()->Repair("a"), AdminClient::Moves{});
+  start_elsewhere();
+  EXPECT_EQ(CountAt("cd", "one"), "2");
+}
+
+TEST_F(RestoreTest, ARetiredUserIsShutOutAlsoByAHostThatWasDown) {
+  UseTls();
+  Create({"one"}, "abc");
+  ClientOptions shop = ClientFor("one", milliseconds{300});
+  shop.tls = Certify("", Holder::kUser, "shop");
+  const auto connected = *Client::Make(shop);
+  ASSERT_TRUE(Eventually([&] { return connected->Ask("sum").get().has_value(); }));
+  StopHost('c');
+  const auto narrow = *AdminClient::Make(
+      {.servers = ClientAddress('a'), .tls = CertifyFor({"x*"}, Holder::kUser, kAdminUser)});
+  EXPECT_EQ(narrow->RetireUser("shop").error().code(), ErrorCode::kNotPermitted);
+  EXPECT_EQ(Admin()->RetireUser(kAdminUser).error().code(), ErrorCode::kConflict);
+  EXPECT_TRUE(Says(MessageOf(Admin()->RetireUser("shop")), "tell that host when it is back"));
+  EXPECT_FALSE(connected->Ask("sum").get());
+  HostOf('c');
+  shop.servers = ClientAddress('c');
+  EXPECT_TRUE(Eventually([&] {
+    return bool(Says(MessageOf((*Client::Make(shop))->Ask("sum").get()), "is retired"));
+  }));
+  EXPECT_EQ(Count("one"), "1");
+}
+
+TEST_F(RestoreTest, ARetiredHostJoinsNothingEvenAfterARestore) {
+  UseTls();
+  Create({"one"}, "ab");
+  HostOf('c');
+  EXPECT_TRUE(Says(MessageOf(Admin()->RetireHost("b")), "drain it first"));
+  ASSERT_EQ(MessageOf(Admin()->Drain("b")), "no error");
+  ASSERT_EQ(MessageOf(Admin()->RetireHost("b")), "no error");
+  EXPECT_TRUE(Says(MessageOf(Admin()->Move({"one", "", "b"})), "is retired"));
+  BackUp();
+  Lose("ac");
+  ASSERT_EQ(MessageOf(Admin()->Restore({Backups()})), "no error");
+  ClientOptions stolen = ClientFor("one", milliseconds{300});
+  stolen.tls = OptionsOf('b').tls;
+  EXPECT_TRUE(Eventually([&] {
+    return bool(Says(MessageOf((*Client::Make(stolen))->Ask("sum").get()), "is retired"));
+  }));
+}
+
+TEST_F(RestoreTest, AHostTakesNoRegisterFromAHostOfAnotherFleet) {
+  Create({"one"}, "a");
+  detail::Register foreign;
+  detail::InstanceKey key = Admin()->TakeSurvey()->groups.at("one").instance;
+  key.id = key.id.next();
+  foreign.Note("one", key, {detail::Fate::kDeleted});
+  const auto told = detail::HostLink(ClientAddress('a'), nullptr, kPatience)
+                        .Exchange(foreign, {.is_from_host = true});
+  EXPECT_EQ(told.error().code(), ErrorCode::kForeign);
+  EXPECT_EQ(Admin()->TakeSurvey()->known.InstancesOf("one").size(), 1U);
+}
+
+TEST_F(RestoreTest, ADamagedRegisterIsKeptAndFilledAgain) {
+  Create({"one"}, "a");
+  StopHost('a');
+  std::ofstream(DataOf('a') + "/register") << "damaged";
+  HostOf('a');
+  EXPECT_TRUE(Has("host-a/register.damaged"));
+  EXPECT_TRUE(Eventually([&] { return Has("host-a/register"); }));
+}
+
+TEST_F(RestoreTest, TenThousandNamesFitAndAFullRegisterRefusesNewOnes) {
+  Create({"one"}, "a");
+  const auto fill = [&](int from, int to) {
+    detail::Register many;
+    detail::InstanceRecord record{detail::Fate::kDeleted};
+    for (const std::string host : {"store-1", "store-2", "store-3"})
+      record.homes[host] = {host +
+                            ".store.production.svc.cluster.invalid"};  // no port, so nobody dials
+    for (int i = from; i < to; ++i)
+      many.Note("shard-" + std::to_string(i), {0, GenesisDigest{~0ULL}, InstanceId{~0ULL}}, record);
+    return detail::HostLink(ClientAddress('a'), nullptr, kPatience).Exchange(many, {});
+  };
+  ASSERT_EQ(MessageOf(fill(0, 10'000)), "no error");
+  StopHost('a');
+  HostOf('a');
+  EXPECT_EQ(Admin()->TakeSurvey()->known.groups().size(), 10'001U);
+  EXPECT_EQ(MessageOf(Admin()->Create({"two"}, {.replicas = 1})), "no error");
+  ASSERT_EQ(MessageOf(fill(10'000, 18'000)), "no error");
+  EXPECT_TRUE(Says(MessageOf(Admin()->Create({"three"}, {.replicas = 1})), "register is full"));
+  EXPECT_TRUE(Says(MessageOf(fill(18'000, 26'000)), "larger than 4 MiB"));
+}
+
+// shard-0 was restored once, shard-1 is deleted, and the user `old` and the host z are retired.
+TEST_F(RestoreTest, TheFixturesOfTheRegisterAndTheListOpen) {
+  const std::string fixtures = QUORATE_SOURCE_DIR "/tests/storage/released/fleet";
+  const detail::BackupList list = *detail::ReadBackupList({fixtures, true});
+  const auto known =
+      storage::Unseal<detail::Register>("register", *storage::ReadFile(fixtures + "/register"));
+  EXPECT_EQ(*known, list.known);
+  EXPECT_EQ(known->InstancesOf("shard-0").size(), 2U);
+  EXPECT_TRUE(known->InstancesOf("shard-0").at(list.groups.at("shard-0")).IsAlive());
+  EXPECT_GT(list.groups.at("shard-0").epoch, 0U);
+  EXPECT_FALSE(known->Expects("shard-1"));
+  EXPECT_TRUE(known->retired_users().contains("old") && known->retired_hosts().contains("z"));
+}
+
+}  // namespace
+}  // namespace paxos::service::restore_test
