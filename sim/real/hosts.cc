@@ -135,6 +135,7 @@ Command Hosts::MoveAway(std::size_t group, const std::string& from) const {
       const auto found = survey->groups.find(NameOf(group));
       if (found == survey->groups.end() || found->second.leader.empty())
         return Status(ErrorCode::kUnavailable, "the group has no leader");
+      if (service::detail::MemberNamed(found->second.members, from) == nullptr) return Status::Ok();
       for (const Server& each : world_.servers)
         if (service::detail::MemberNamed(found->second.members, each.name()) == nullptr)
           *to = &each;
