@@ -6,6 +6,7 @@
 #include "net/service/fleet/backup_list.h"
 #include "net/service/groups_client.h"
 #include "net/service/names.h"
+#include "storage/files/file_system.h"
 #include "storage/seal.h"
 #include "test_paths.h"
 #include "tests/net/service/fleet.h"
