@@ -55,7 +55,8 @@ constexpr CommandHelp kRetireHelp = {
     .text =
         R"(All hosts refuse each certificate with that name, and end its connections. This cannot be undone,
 and the name cannot be used again. Drain a host first. It takes a certificate of admin that names
-all groups. Hosts that are down are told by the others when they are back.)",
+all groups. Hosts that are down are told by the others when they are back. Hosts do not know which
+certificates were issued, so a misspelled name is retired like any other.)",
     .examples = R"(quoratectl retire host c
 quoratectl retire user shop)",
     .exit_codes =

@@ -56,8 +56,9 @@ quoratectl restore backups/monday shard-7
 quoratectl restore backups/monday --gone a,b,c
 quoratectl restore backups/monday --copy)",
     .exit_codes =
-        R"(0 all serve; 1 refused; 65 a file is damaged, or a lost group has none; 66 no such file; 69 no
-server answers; 75 a host is missing; 76 a host's program is too old; 77 no permission)",
+        R"(0 all serve; 1 refused; 65 a file is damaged, or a lost group is not in the backup; 66 a file is
+missing; 69 no server answers; 74 a disk failed; 75 a host is missing; 76 a host's program is too
+old; 77 no permission)",
 };
 
 int VerifyGroups(const AdminClient& admin, const Words& words) {

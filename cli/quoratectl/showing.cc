@@ -78,7 +78,10 @@ HostView ViewOf(const Survey& survey, const HostInfo& host, bool is_long) {
       if (!host.trouble.ok() || service::detail::MemberNamed(info.members, name) == nullptr)
         continue;
       ++view.states["missing"];
-      view.troubles.push_back(title + " is missing. If its disk is lost, use `quoratectl repair`");
+      view.troubles.push_back(title + " is missing. If its disk is lost, use `quoratectl repair`" +
+                              (info.leader.empty()
+                                   ? ", or if most of its voters have lost it, `quoratectl restore`"
+                                   : ""));
       continue;
     }
     const bool leads = replica->members && replica->members->leader == replica->node;

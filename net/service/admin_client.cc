@@ -223,8 +223,12 @@ Result<AdminClient::Moves> AdminClient::Repair(const std::string& host) {
 }
 
 Result<AdminClient::Names> AdminClient::Erase(const std::string& host, const Names& even_if_lost) {
-  const Result<Survey> survey = surveyor_->TakeUntil(
-      [&](const Survey& found) { return detail::CheckTakesOrders(found, host); });
+  const Result<Survey> survey = surveyor_->TakeUntil([&](const Survey& found) {
+    const HostInfo* const one = found.FindHost(host);
+    return one != nullptr && one->is_retired && one->trouble.ok()
+               ? Status::Ok()
+               : detail::CheckTakesOrders(found, host);
+  });
   if (!survey) return survey.error();
   const HostInfo& keeper = *survey->FindHost(host);
   const auto erase = [&](const std::string& group) -> Status {

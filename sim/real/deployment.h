@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,8 @@ struct Command {
   bool may_fail = false;
   // A second operator begins these at the same moment. The next command waits for both.
   std::vector<Command> beside{};
+  // Its first attempt is killed, if it takes so long.
+  std::optional<Duration> is_killed_after{};
   // In the director, once it has succeeded.
   std::function<void(Supervisor& supervisor)> then{};
 };

@@ -63,8 +63,11 @@ class Fleet final : public Hosts {
   [[nodiscard]] Command Doing(std::string text, AdminWork work) const {
     return {std::move(text), [this, work = std::move(work)] { return AsAdmin(work); }};
   }
-  static Command Twice(Command command) {
-    command.beside = {command};
+  // By two operators, or by one who is interrupted, or both.
+  [[nodiscard]] Command Twice(Command command) const {
+    const std::uint64_t kind = random_.Below(3);
+    if (kind != 0) command.beside = {command};
+    if (kind != 1) command.is_killed_after = LogUniform(random_, milliseconds{20}, seconds{2});
     return command;
   }
 
@@ -231,6 +234,8 @@ class Fleet final : public Hosts {
     };
     return {BackUpAndStrike(strike), Twice(Doing("restore --gone", restore))};
   }
+
+  mutable Random random_ = world_.plan.chance.Of(Subject::kSwarm, 107);  // in the director
 };
 
 }  // namespace

@@ -40,6 +40,8 @@ void Operator::Tend() {
   if (!has_begun_) {
     if (HasBusyColleague()) return;
     has_begun_ = true;
+    if (commands_.front().is_killed_after)
+      InterruptAt(World::now() + *commands_.front().is_killed_after);
     for (const Command& other : commands_.front().beside) {
       world_.Hit(RealMark::kTwoCommands);
       colleague_->Add(other);

@@ -119,6 +119,7 @@ class Fleet {
 
   struct Replica {
     int calls = 0;
+    bool has_machine = false;
     bool hangs = false;
     bool throws = false;  // once
   };
@@ -134,7 +135,10 @@ class Fleet {
 
  private:
   struct Counter : ServiceMachine {
-    explicit Counter(Replica& of) : replica(of) { replica.calls = 0; }
+    explicit Counter(Replica& of) : replica(of) {
+      replica.calls = 0;
+      replica.has_machine = true;
+    }
     CallOutcome Apply(const CallContext& /*context*/, std::string_view /*call*/) override {
       while (replica.hangs) std::this_thread::sleep_for(100ms);
       if (std::exchange(replica.throws, false)) throw std::runtime_error("a passing error");
@@ -473,7 +477,9 @@ TEST(HostsInTimeTest, D1_AllHaveTheLastCallsSoonAfterAllHaveLostPower) {
     for (Machine* machine : fleet.machines) kernel().PowerOff(*machine, Unsynced::kLost, Random(1));
     fleet.replicas = {};
     for (std::size_t host = 0; host < kHosts; ++host) fleet.Start(host);
-    fleet.AwaitFollowers(kListening + 4 * kTimeout);
+    Pass(kListening - kTransit);  // a restore elsewhere may have replaced their groups
+    for (const auto& of_host : fleet.replicas) PAXOS_CHECK("FLEET", !of_host[0].has_machine);
+    fleet.AwaitFollowers(kTransit + 4 * kTimeout);
   });
 }
 

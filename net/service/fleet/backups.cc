@@ -20,8 +20,7 @@ Status CheckNoneIsMissed(const Survey& survey, const Log& log) {
       log(Severity::kWarning,
           host.address + " does not answer, so any group that only it has is left out");
   }
-  for (const Status& whole : {CheckMatchesRegister(survey), CheckNoGroupIsMissed(survey)})
-    if (!whole.ok()) return whole;
+  if (Status whole = CheckNoGroupIsMissed(survey); !whole.ok()) return whole;
   if (survey.groups.empty()) return {ErrorCode::kNotFound, "these hosts have no groups"};
   return Status::Ok();
 }
@@ -69,9 +68,10 @@ Status Replace(const std::string& file, const std::string& fresh, const BackupIn
     if (error && !storage::Exists(kept).value_or(false)) {
       if (Status moved = files.Rename(file, kept); !moved.ok()) return moved;
     }
-    log(Severity::kWarning, "the earlier backup is kept as " + kept + ", since it " +
-                                (earlier == Earlier::kNotListed ? "may be" : "is") +
-                                " of another group");
+    log(Severity::kInfo,
+        "the earlier backup is kept as " + kept + ", since " +
+            (earlier == Earlier::kNotListed ? "no list says which instance it is of"
+                                            : "it is of an earlier instance"));
   }
   const Status placed = files.Rename(fresh, file);
   return placed.ok() ? files.SyncDirectory(storage::DirectoryOf(file)) : placed;
@@ -113,8 +113,12 @@ Status ForEachGroup(const AdminClient& admin, const Survey& survey, const std::s
     tasks.push_back({name.empty() ? "the cluster" : name, std::bind_front(run, name),
                      group.leader.empty() ? kLeaderlessRisk : ""});
   }
-  if (Status done = RunTasks(tasks, log); !done.ok()) return done;
-  return only.empty() ? CheckNoneIsMissed(survey, log) : CheckMatchesRegister(survey, only);
+  const Status done = RunTasks(tasks, log);
+  if (Status same = CheckMatchesRegister(survey, only); !same.ok()) {
+    if (!done.ok() && tasks.size() == 1 && only.empty()) log(Severity::kWarning, done.message());
+    return same;
+  }
+  return done.ok() && only.empty() ? CheckNoneIsMissed(survey, log) : done;
 }
 
 AdminClient::Backups BackUpGroups(const AdminClient& admin, const std::string& path,

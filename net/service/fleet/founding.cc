@@ -34,6 +34,8 @@ Result<AdminClient::Names> CreateGroups(const Surveyor& surveyor, const AdminCli
   Result<std::vector<NewGroup>> plan = std::vector<NewGroup>{};
   Claims claims(surveyor, Claims::Purpose::kFounding);
   const Result<Survey> survey = claims.SurveyUntil([&](const Survey& found) {
+    for (const std::string& group : groups)
+      if (Status named = surveyor.CheckIsNamed(group); !named.ok()) return named;
     plan = PlanCreation(found, groups, placement);
     return plan ? Status::Ok() : plan.error();
   });

@@ -122,7 +122,8 @@ Status CheckMatchesRegister(const Survey& survey, const std::string& only) {
 Status CheckHasNoTwins(const Survey& survey) {
   for (const auto& [name, mismatch] : survey.mismatches)
     if (mismatch.kind == Mismatch::Kind::kTwins)
-      return {ErrorCode::kConflict, mismatch.status.message()};
+      return {ErrorCode::kConflict,
+              "this is refused while there are twins. " + mismatch.status.message()};
   return Status::Ok();
 }
 

@@ -130,7 +130,8 @@ class Restorer {
     const auto groups = wish_.groups.empty() ? GroupsIn(place, *list) : wish_.groups;
     if (!groups) return groups.error();
     for (const std::string& group : *groups) {
-      Result<BackupToRestore> backup = ReadBackupOf(group, place, *list);
+      const Status named = surveyor_.CheckIsNamed(group);
+      Result<BackupToRestore> backup = named.ok() ? ReadBackupOf(group, place, *list) : named;
       if (!backup) NoteFailure(backup.error());
       if (backup && wish_.is_copy) backup->instance.reset();
       if (backup) backups_[group] = *std::move(backup);

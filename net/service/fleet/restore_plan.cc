@@ -13,7 +13,8 @@ namespace {
 constexpr std::uint64_t kEpochAheadMax = 60;
 
 // A group that is only cut off would go on serving beside its successor.
-Status CheckSilentAreGone(const Survey& survey, const std::vector<std::string>& gone) {
+Status CheckSilentAreGone(const Survey& survey, const Restoration& wish) {
+  const std::vector<std::string>& gone = wish.gone;
   std::set<std::string> silent;
   for (const HostInfo& host : survey.hosts) {
     const std::string& name = host.self.name.empty() ? host.address : host.self.name;
@@ -27,7 +28,8 @@ Status CheckSilentAreGone(const Survey& survey, const std::vector<std::string>& 
   return {ErrorCode::kUnavailable,
           "the old groups may still serve on hosts that do not answer. Start these hosts. Or make "
           "sure that they are stopped, and add --gone " +
-              list.substr(1) + ". For a copy beside the old groups, add --copy"};
+              list.substr(1) +
+              (wish.is_copy ? "" : ". For a copy beside the old groups, add --copy")};
 }
 
 bool IsMadeOf(const Survey& survey, const std::string& name, const LivingInstance& instance,
@@ -169,7 +171,7 @@ Result<RestorePlan> PlanRestore(const Survey& survey,
     if (!added.ok()) plan.refusals.push_back(added);
   }
   if (plan.kept.size() + plan.deleted.size() == backups.size()) return plan;
-  const Status stopped = CheckSilentAreGone(survey, wish.gone);
+  const Status stopped = CheckSilentAreGone(survey, wish);
   return stopped.ok() ? Result<RestorePlan>(std::move(plan)) : stopped;
 }
 

@@ -207,11 +207,16 @@ Result<ClientOptions> Surveyor::OptionsOf(const Survey& survey, const std::strin
     return OptionsOf(group, (ready + others).substr(1));
   if (group.empty())
     return Status(ErrorCode::kInvalidArgument, "these are hosts: name one of their groups");
-  if (tls_ != nullptr &&
-      !net::detail::NamesGroup(tls_->identity().value_or(net::Certified{}), group))
-    return Status(ErrorCode::kNotPermitted, "the certificate does not name " + group);
+  if (Status named = CheckIsNamed(group); !named.ok()) return named;
   return Status(CheckNoGroupIsMissed(survey).ok() ? ErrorCode::kNotFound : ErrorCode::kUnavailable,
                 "no host that answers has the group " + group);
+}
+
+Status Surveyor::CheckIsNamed(const std::string& group) const {
+  if (tls_ == nullptr ||
+      net::detail::NamesGroup(tls_->identity().value_or(net::Certified{}), group))
+    return Status::Ok();
+  return {ErrorCode::kNotPermitted, "the certificate does not name " + group};
 }
 
 void Surveyor::Say(Severity severity, const std::string& line) const {

@@ -56,6 +56,8 @@ class Surveyor {
   [[nodiscard]] Result<NodeStatus> StatusAt(const std::string& group,
                                             const std::string& address) const;
 
+  // By the certificate.
+  [[nodiscard]] Status CheckIsNamed(const std::string& group) const;
   [[nodiscard]] Duration patience() const { return options_.timeout; }
   // To the log, one line at a time.
   void Say(Severity severity, const std::string& line) const;

@@ -106,6 +106,8 @@ std::optional<ReplicaInfo> HostGroups::Describe(const std::string& name) const {
   if (auto metrics = group != nullptr ? group->metrics() : std::nullopt) {
     replica.node = metrics->facts.members.node;
     replica.verdict = metrics->facts.status.verdict;
+    // The note may be from before its directory was finished.
+    if (replica.instance == InstanceKey{}) replica.instance = KeyOf(metrics->facts.members);
     replica.instance.id = metrics->instance;
     if (group->HasEnded()) return replica;
     replica.moved = std::move(metrics->moved);

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <utility>
 
+#include "net/service/host/directory.h"
 #include "storage/files/file_system.h"
-#include "storage/files/folders.h"
 
 namespace paxos::service::detail {
 
@@ -23,8 +23,7 @@ class IncomingBackup {
     storage::FileSystem& files = storage::FileSystem::Posix();
     if (offset != 0 && offset != size_)
       return {ErrorCode::kUnavailable, "a part of the backup is missing: repeat the command"};
-    if (Status made = storage::detail::ProvideFolder(storage::DirectoryOf(path_)); !made.ok())
-      return made;
+    if (Status made = MakeIfMissing(storage::DirectoryOf(path_)); !made.ok()) return made;
     const auto file = offset == 0 ? files.Create(path_) : files.OpenExisting(path_);
     size_ = offset + bytes.size();
     return file ? (*file)->WriteAt(offset, bytes) : file.error();

@@ -4,8 +4,10 @@
 
 #include "net/service/admin.h"
 #include "net/service/fleet/backup_list.h"
+#include "net/service/fleet/claims.h"
 #include "net/service/groups_client.h"
 #include "net/service/names.h"
+#include "net/service/protocol.h"
 #include "storage/files/file_system.h"
 #include "storage/seal.h"
 #include "test_paths.h"
@@ -50,6 +52,29 @@ class RestoreTest : public FleetTest {
   std::string MismatchOf(const std::string& group) {
     const Survey survey = *Admin()->TakeSurvey();
     return survey.mismatches.contains(group) ? ShortText(survey.mismatches.at(group).kind) : "none";
+  }
+  SessionAnswer AnswerAt(char host, const std::string& group, const SessionRequestBody& body) {
+    struct Events final : net::detail::ServerConnectionEvents {
+      Status OnConnected(net::Connection& /*connection*/, const net::Hello& /*theirs*/) override {
+        return Status::Ok();
+      }
+      Status OnFrame(const Frame& frame) override {
+        const auto response = Decode<SessionResponse>(frame.payload);
+        if (response && response->id == RequestId{1}) answer = response->answer;
+        return Status::Ok();
+      }
+      void OnNotConnected(const Status& /*why*/) override {}
+      void OnClosed(const Status& /*why*/) override {}
+      std::optional<SessionAnswer> answer;
+    } events;
+    net::Runtime runtime;
+    net::detail::ServerConnection connection(runtime, events);
+    connection.Open(ClientAddress(host),
+                    {GreetingOf({.role = net::Role::kClient, .cluster = ClusterIdOf(group)})});
+    runtime.RunUntil([&] { return connection.is_connected(); }, kPatience);
+    connection.Send(FrameType::kClientRequest, 0, SessionRequest{RequestId{1}, body});
+    runtime.RunUntil([&] { return events.answer.has_value(); }, kPatience);
+    return events.answer.value_or(Refused{"no answer"});
   }
   void UseTls() { has_tls_ = has_host_certificates_ = true; }
 };
@@ -116,6 +141,62 @@ TEST_F(RestoreTest, ASilentHostMustBeNamedAndIsSetAsideWhenItComesBack) {
   EXPECT_TRUE(
       Eventually([&] { return Has("host-a/removed/one/1") && Has("host-b/removed/one/1"); }));
   EXPECT_EQ(CountAt("abcd", "one"), "3");
+}
+
+TEST_F(RestoreTest, ARestoreThatWasInterruptedKeepsItsFounders) {
+  Create({"one"}, "ab");
+  EXPECT_EQ(Count("one"), "1");
+  BackUp();
+  Lose("ab");
+  const std::string file = Backups() + "/one.backup";
+  const std::string tag = CheckBackup(file)->tag;
+  const detail::Origin origin{7, std::stoul(tag.substr(tag.rfind('-') + 1))};
+  const detail::FoundInstance found{1, {Server('a'), Server('b')}, origin};
+  EXPECT_TRUE(Says(MessageOf(Tell('a', {"one", found})), "repeat this one"));
+  ASSERT_TRUE(Tell('a', {.body = detail::ClaimHost{1}}));
+  ASSERT_TRUE(Tell('a', {"one", detail::SendBackup{1, 0, *storage::ReadFile(file), true}}));
+  ASSERT_TRUE(Tell('a', {"one", found}));
+  EXPECT_TRUE(Says(MessageOf(Admin()->Create({"one"}, {.replicas = 2})), "was interrupted"));
+  ASSERT_TRUE(fs::remove(Backups() + "/groups.list"));
+  EXPECT_EQ(Admin()->Restore({Backups()}).value_or(Names{}), Names{"one"});
+  EXPECT_EQ(Admin()->TakeSurvey()->groups.at("one").instance.epoch, 7U);
+  EXPECT_EQ(Count("one"), "2");
+}
+
+TEST_F(RestoreTest, ACommandPlansOnlyFromASurveyAfterItsClaims) {
+  HostOf('a');
+  const auto surveyor =
+      *detail::Surveyor::Make({.servers = ClientAddress('a'), .timeout = kPatience});
+  detail::Claims claims(*surveyor, detail::Claims::Purpose::kDraining);
+  EXPECT_TRUE(claims.SurveyUntil([](const Survey& /*any*/) { return Status::Ok(); })
+                  ->hosts.at(0)
+                  .is_draining);
+}
+
+// As a client of release 0.4 would, which sends no ties.
+TEST_F(RestoreTest, X1_ASessionOfTheBackupCannotBeUsed) {
+  const auto sessions = std::make_shared<std::atomic<std::uint64_t>>();
+  struct Watched final : Tally {
+    CallOutcome Apply(const CallContext& context, std::string_view call) override {
+      *last = context.session.value();
+      return Tally::Apply(context, call);
+    }
+    std::shared_ptr<std::atomic<std::uint64_t>> last;
+  };
+  host_options_.make_machine = [sessions](const std::string& /*group*/) {
+    auto machine = std::make_unique<Watched>();
+    machine->last = sessions;
+    return machine;
+  };
+  Create({"one"}, "a");
+  const auto client = *Client::Make(ClientFor("one"));
+  EXPECT_EQ(*client->Call("add").get(), "1");
+  const SessionId old{sessions->load()};
+  BackUp();
+  Lose("a");
+  ASSERT_EQ(MessageOf(Admin()->Restore({Backups()})), "no error");
+  EXPECT_EQ(std::get<CommandResult>(AnswerAt('a', "one", KeepAlive{old})).result,
+            SessionResult(SessionError::kExpired));
 }
 
 TEST_F(RestoreTest, ACopyLeavesTheFleetOfItsBackupAlone) {
@@ -211,6 +292,15 @@ TEST_F(RestoreTest, OneFileIsTheBackupOfTheLastGroupThatWasSavedIntoIt) {
   EXPECT_TRUE(Says(MessageOf(Admin()->Restore({file, {"one"}})), "is a backup of two"));
   EXPECT_TRUE(Says(MessageOf(Admin()->Restore({file})), "one is lost"));
   EXPECT_EQ(Count("two"), "1");
+}
+
+TEST_F(RestoreTest, ADirectoryThatAStartHasFinishedCanBeDeleted) {
+  ASSERT_EQ(
+      Service::Init({.directory = DataOf('a') + "/groups/one/making"}, {"one", "a", {Server('a')}}),
+      Status::Ok());
+  ASSERT_TRUE(Becomes('a', "one", ServerState::kServing));
+  EXPECT_EQ(Admin()->Delete({"one"}).value_or(Names{}), Names{"one"});
+  EXPECT_TRUE(Has("host-a/removed/one/1"));
 }
 
 TEST_F(RestoreTest, ADamagedFileHoldsUpNoOtherGroup) {
@@ -338,14 +428,18 @@ TEST_F(RestoreTest, ARetiredHostJoinsNothingEvenAfterARestore) {
   ASSERT_EQ(MessageOf(Admin()->Drain("b")), "no error");
   ASSERT_EQ(MessageOf(Admin()->RetireHost("b")), "no error");
   EXPECT_TRUE(Says(MessageOf(Admin()->Move({"one", "", "b"})), "is retired"));
+  EXPECT_EQ(Admin()->Erase("b").value_or(Names{}), Names{"one"});
+  ASSERT_EQ(MessageOf(Admin()->RetireUser("shop")), "no error");
   BackUp();
   Lose("ac");
   ASSERT_EQ(MessageOf(Admin()->Restore({Backups()})), "no error");
   ClientOptions stolen = ClientFor("one", milliseconds{300});
-  stolen.tls = OptionsOf('b').tls;
-  EXPECT_TRUE(Eventually([&] {
-    return bool(Says(MessageOf((*Client::Make(stolen))->Ask("sum").get()), "is retired"));
-  }));
+  for (const std::string& folder : {OptionsOf('b').tls, Certify("", Holder::kUser, "shop")}) {
+    stolen.tls = folder;
+    EXPECT_TRUE(Eventually([&] {
+      return bool(Says(MessageOf((*Client::Make(stolen))->Ask("sum").get()), "is retired"));
+    }));
+  }
 }
 
 TEST_F(RestoreTest, AHostTakesNoRegisterFromAHostOfAnotherFleet) {
