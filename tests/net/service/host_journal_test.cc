@@ -241,8 +241,7 @@ TEST_F(HostJournalTest, SmallFilesReachTheDirectoryAtTheStop) {
 
 TEST_F(HostJournalTest, N1_AnOlderDirectoryIsRefusedAndTakesNothingFromTheRightOne) {
   fs::rename(one_, folder_ / "right");
-  ASSERT_EQ(Init('a', "one", "a"), Status::Ok());
-  Close();
+  ASSERT_EQ(Service::Init({.directory = one_}, {"one", "a", {Server('a')}}), Status::Ok());
   EXPECT_TRUE(Says(StartAndAdd("one"), "older than the host's journal"));
   fs::remove_all(one_);
   fs::rename(folder_ / "right", one_);
