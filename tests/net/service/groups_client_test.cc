@@ -50,7 +50,8 @@ TEST_P(GroupsClientTest, GroupsShareTheConnectionsAndTheThread) {
   }
   EXPECT_EQ(threads.size(), 1U);
   // Four ports, each with a trunk of the other host, and two trunks of the client.
-  EXPECT_LE(OpenSockets() - before, 4 + 2 * (4 + 2));
+  // The hosts' exchanges of registers come and go.
+  EXPECT_TRUE(Eventually([&] { return OpenSockets() - before <= 4 + 2 * (4 + 2); }));
 }
 
 TEST_P(GroupsClientTest, FindsAGroupOnAHostThatOnlyAnotherGroupHasNamed) {

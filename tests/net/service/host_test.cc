@@ -122,7 +122,8 @@ TEST_F(HostTest, MoreGroupsTakeNoMoreThreads) {
     FoundGroup(std::to_string(i), "a");
     EXPECT_EQ(Add('a', std::to_string(i)), "1");
   }
-  EXPECT_LE(Threads(), before + 1) << "LevelDB starts one when it first needs it";
+  EXPECT_TRUE(Eventually([&] { return Threads() <= before + 1; }))
+      << "LevelDB starts one when it first needs it";
 }
 
 // On a busy test machine, a slice or a callback may seem slow, and go to a pool for a while.
