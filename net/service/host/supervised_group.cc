@@ -164,6 +164,8 @@ Status SupervisedGroup::Launch(const Preparation& prepare) try {
   started_ = net::Now();
   start_time_ = {};
   ServiceOptions options = GivenOptions();
+  // A group that was just founded has today's addresses, and the program may have older ones.
+  if (founded_ != NodeId{}) options.moved.clear();
   options.moved.insert(options.moved.end(), moved_.begin(), moved_.end());
   options.on_end = [then = Then(&SupervisedGroup::OnEnd),
                     tell = options.on_end](const Status& why) {

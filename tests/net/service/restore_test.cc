@@ -398,6 +398,19 @@ TEST_F(RestoreTest, AllHostsMoveWithRepairAlone) {
   EXPECT_EQ(CountAt("cd", "one"), "2");
 }
 
+TEST_F(RestoreTest, CommandsWorkWhileAProgramPassesAddressesThatAreOutOfDate) {
+  host_options_.options_of = [this](const std::string& /*group*/) {
+    return ServiceOptions{.moved = {Server('a'), "b" + Server('d').substr(1)}};
+  };
+  Create({"one"}, "abc");
+  for (const char host : {'a', 'b', 'c'}) StopHost(host);
+  for (const char host : {'a', 'b', 'c'}) HostOf(host);
+  Lose("c");
+  for (const char* host : {"b", "c"}) EXPECT_EQ(MessageOf(Admin()->Repair(host)), "no error");
+  StopHost('a');
+  EXPECT_EQ(CountAt("bc", "one"), "1");
+}
+
 TEST_F(RestoreTest, ARetiredUserIsShutOutAlsoByAHostThatWasDown) {
   UseTls();
   Create({"one"}, "abc");
