@@ -6,8 +6,8 @@
 #include "net/service/certificates.h"
 #include "net/service/client/inquiries.h"
 #include "net/service/fleet/claims.h"
+#include "net/service/fleet/creation_plan.h"
 #include "net/service/fleet/mismatches.h"
-#include "net/service/fleet/plans.h"
 #include "net/service/host/directory.h"
 
 namespace paxos::service::detail {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "net/service/fleet/claims.h"
-#include "net/service/fleet/plans.h"
+#include "net/service/fleet/creation_plan.h"
 
 namespace paxos::service::detail {
 

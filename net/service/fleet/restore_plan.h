@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "net/service/fleet/plans.h"
+#include "net/service/fleet/creation_plan.h"
 
 namespace paxos::service::detail {
 

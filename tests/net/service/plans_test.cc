@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "net/service/fleet/creation_plan.h"
 #include "paxos/random.h"
 
 namespace paxos::service::plans_test {

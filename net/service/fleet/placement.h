@@ -1,0 +1,42 @@
+// Which hosts get new replicas: those that have the fewest.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "net/service/admin_client.h"
+
+namespace paxos::service::detail {
+
+// How many replicas each host will have, once the moves that are under way have ended.
+using Loads = std::map<std::string, std::size_t>;
+// Empty `hosts` are as in AdminClient. A host that is being drained is left out.
+Result<Loads> LoadsOf(const Survey& survey, AdminClient::Names hosts);
+AdminClient::Names LightestFirst(const Loads& loads);
+std::optional<ReplicaMove> MoveUnderWay(const Survey& survey, const std::string& name);
+
+// Chooses the founders of new groups, among hosts that have room.
+class Placer {
+ public:
+  // `survey` must outlive it. Empty `hosts` are as in AdminClient.
+  static Result<Placer> Make(const Survey& survey, const AdminClient::Names& hosts);
+
+  struct Wishes {
+    AdminClient::Names preferred{};  // all of these, if they are as many and all can take it
+    bool needs_register = false;     // the group has an epoch
+  };
+  // Otherwise those with the fewest replicas.
+  Result<std::vector<MemberInfo>> Place(const std::string& group, std::size_t replicas,
+                                        const Wishes& wishes);
+
+ private:
+  Placer(const Survey& survey, Loads loads) : survey_(&survey), loads_(std::move(loads)) {}
+
+  const Survey* survey_;
+  Loads loads_;
+  std::map<std::string, std::size_t> added_;  // by host
+};
+
+}  // namespace paxos::service::detail
