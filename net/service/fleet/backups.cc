@@ -5,6 +5,7 @@
 #include <mutex>
 
 #include "net/service/admin/file_claim.h"
+#include "net/service/client/inquiries.h"
 #include "net/service/fleet/backup_list.h"
 #include "net/service/fleet/mismatches.h"
 #include "net/service/fleet/tasks.h"
@@ -27,23 +28,26 @@ Status CheckNoneIsMissed(const Survey& survey, const Log& log) {
 
 // What is known of the file that a new backup is about to replace.
 enum class Earlier : std::uint8_t {
-  kSameInstance,   // or there is none
-  kPerhapsSame,    // an id is missing, or these are lone services, which have no list
-  kNotListed,      // release 0.5 has written it, or Salvage
-  kEndedInstance,  // which was replaced or deleted, or has another name
+  kNothing,
+  kSameInstance,
+  kOfLoneServices,  // which have no list
+  kNotListed,       // release 0.5 has written it, or Salvage
+  kEndedInstance,   // which was replaced or deleted, or has another name
   kOtherInstance,
 };
 
 Earlier WhatIsIn(const BackupPlace& place, const BackupList& list, const Survey& survey,
                  const std::string& group, bool has_list) {
-  if (!storage::Exists(place.FileOf(group)).value_or(true)) return Earlier::kSameInstance;
-  if (!has_list) return Earlier::kPerhapsSame;
+  if (!storage::Exists(place.FileOf(group)).value_or(true)) return Earlier::kNothing;
+  if (!has_list) return Earlier::kOfLoneServices;
   const auto listed = list.groups.find(group);
   if (listed == list.groups.end())
     return place.is_folder || list.groups.empty() ? Earlier::kNotListed : Earlier::kEndedInstance;
   const InstanceKey& now = survey.groups.at(group).instance;
-  if (now == listed->second && now.id != InstanceId{}) return Earlier::kSameInstance;
-  if (MayBeSame(now, listed->second)) return Earlier::kPerhapsSame;
+  // Under release 0.5 it was listed without its id, which a group made anew would fit as well.
+  if (MayBeSame(now, listed->second))
+    return listed->second.id == InstanceId{} && now.id != InstanceId{} ? Earlier::kNotListed
+                                                                       : Earlier::kSameInstance;
   return survey.known.HasEnded(group, listed->second) ? Earlier::kEndedInstance
                                                       : Earlier::kOtherInstance;
 }
@@ -58,10 +62,15 @@ Status Replace(const std::string& file, const std::string& fresh, const BackupIn
                Earlier earlier, const Log& log) {
   storage::FileSystem& files = storage::FileSystem::Posix();
   const auto old = storage::SnapshotReader::Open(file);
+  if (!old && old.error().code() != ErrorCode::kDamaged)
+    return RefuseToReplace(file, "it cannot be read: " + old.error().message());
   const BackupInfo before = old ? BackupInfoOf(old->snapshot()) : BackupInfo{};
-  if (earlier != Earlier::kEndedInstance && before.last_index > info.last_index)
+  const bool is_ahead = before.last_index > info.last_index;
+  if (is_ahead && earlier != Earlier::kEndedInstance && earlier != Earlier::kOfLoneServices)
     return RefuseToReplace(file, "it has more commands than the group, and so is of another one");
-  if (old && earlier != Earlier::kPerhapsSame && before.tag != info.tag) {
+  const bool may_be_another =
+      earlier == Earlier::kOfLoneServices ? is_ahead : earlier != Earlier::kSameInstance;
+  if (old && may_be_another && before.tag != info.tag) {
     const std::string kept = file + before.tag;
     std::error_code error;
     std::filesystem::create_hard_link(file, kept, error);
@@ -77,9 +86,17 @@ Status Replace(const std::string& file, const std::string& fresh, const BackupIn
   return placed.ok() ? files.SyncDirectory(storage::DirectoryOf(file)) : placed;
 }
 
+// It may have been deleted and made anew since the survey.
+Status CheckIsStill(const InstanceKey& surveyed, const ClientOptions& options) {
+  const Result<MembersReport> report = FetchMembers(options, {.is_linearizable = false});
+  if (!report) return {ErrorCode::kUnavailable, report.error().message()};
+  if (surveyed == InstanceKey{} || MayBeSame(surveyed, KeyOf(report->members))) return Status::Ok();
+  return {ErrorCode::kUnavailable, "another group has taken its name meanwhile"};
+}
+
 Result<BackupInfo> BackUpInto(const std::string& file, const ClientOptions& options,
-                              Earlier earlier, const Log& log) {
-  if (earlier == Earlier::kSameInstance) return Backup(options, file);
+                              const InstanceKey& surveyed, Earlier earlier, const Log& log) {
+  if (earlier == Earlier::kNothing) return Backup(options, file);
   if (earlier == Earlier::kOtherInstance)
     return RefuseToReplace(file, "it is of another group of that name");
   const std::string fresh = file + ".next";
@@ -88,7 +105,9 @@ Result<BackupInfo> BackUpInto(const std::string& file, const ClientOptions& opti
   if (Status taken = claim.Take(lock, std::bind_front(log, Severity::kInfo)); !taken.ok())
     return taken;
   const Result<BackupInfo> info = Backup(options, fresh);
-  const Status placed = info ? Replace(file, fresh, *info, earlier, log) : info.error();
+  Status placed = info ? Status::Ok() : info.error();
+  if (placed.ok() && earlier != Earlier::kOfLoneServices) placed = CheckIsStill(surveyed, options);
+  if (placed.ok()) placed = Replace(file, fresh, *info, earlier, log);
   for (const std::string& left : {fresh, lock})
     static_cast<void>(storage::FileSystem::Posix().Remove(left));
   return placed.ok() ? info : placed;
@@ -144,7 +163,8 @@ AdminClient::Backups BackUpGroups(const AdminClient& admin, const std::string& p
     const std::string file = place.FileOf(group);
     const bool is_listed = has_list && !group.empty();
     const Result<BackupInfo> info =
-        BackUpInto(file, options, WhatIsIn(place, *list, *survey, group, is_listed), log);
+        BackUpInto(file, options, survey->groups.at(group).instance,
+                   WhatIsIn(place, *list, *survey, group, is_listed), log);
     if (!info) return info.error();
     const std::lock_guard lock(mutex);
     backups.files[group] = {file, *info};

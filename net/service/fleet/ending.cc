@@ -62,6 +62,8 @@ Status PlanDeletion(const Surveyor& surveyor, const Survey& survey, const std::s
   if (survey.known.InstancesOf(group).empty() && !IsOnSomeHost(survey, group))
     return surveyor.OptionsOf(survey, group).error();
   if (Status can = CheckCanEnd(survey, group); !can.ok()) return can;
+  if (std::ranges::none_of(survey.hosts, KeepsRegister))
+    return {ErrorCode::kForeign, "these hosts are too old to delete a group: upgrade them"};
   if (!instance.empty()) return EndTwin(survey, group, instance, ending);
   EndAllOf(survey, group, Fate::kDeleted, ending);
   return Status::Ok();
@@ -73,7 +75,7 @@ Register EndingsOfNewIds(const Survey& survey, const Register& ended) {
   for (const auto& [group, instances] : ended.groups()) {
     for (LivingInstance each : LivingInstancesOf(survey, group)) {
       for (const auto& [key, record] : instances) {
-        if (key.id != InstanceId{} || !MayBeSame(key, each.key)) continue;
+        if (key.id != InstanceId{} || each.key == key || !MayBeSame(key, each.key)) continue;
         each.record.fate = record.fate;
         news.Note(group, each.key, each.record);
       }

@@ -262,6 +262,9 @@ TEST_F(RestoreTest, ABackupOfAnotherInstanceIsNeverReplaced) {
   BackUp();
   EXPECT_EQ(CheckBackup(file + tag)->tag, tag);
   EXPECT_NE(CheckBackup(file)->tag, tag);
+  EXPECT_EQ(Count("one"), "3");
+  BackUp();
+  EXPECT_EQ(storage::ListDirectory(Backups())->size(), 3U);
 }
 
 TEST_F(RestoreTest, AGroupThatServesOnHostsThatAreNotListedIsNotReplaced) {
