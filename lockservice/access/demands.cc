@@ -140,6 +140,8 @@ struct DemandTable {
       demand.needs.push_back({Right::kTake, Reach::kName, change.name});
     for (const detail::CompanionWrite& write : commit->companions)
       demand.needs.push_back({Right::kTake, Reach::kName, write.name});
+    for (const std::string& name : commit->new_tokens)
+      demand.needs.push_back({Right::kTake, Reach::kName, name});
     return demand;
   }
   Demand operator()(const detail::OpaqueAction& opaque) const {

@@ -144,9 +144,11 @@ enum class EditFault : std::uint8_t {
   kResumed,
   kBusy,  // a try would have to wait, or a claim cannot be shared, repeated or moved
   kSecondClaim,
-  kGuarded,      // see KeyClaim
-  kWriteLocked,  // a placeholder, or a flat key whose name another tenant holds in X (S29)
-  kExists,       // a key that must be new
+  kGuarded,  // see KeyClaim
+  // A placeholder, a flat key whose name another tenant holds in X (S29), or the counter of a Redis
+  // script that would be deleted.
+  kWriteLocked,
+  kExists,  // a key that must be new
   kNoParent,
   kParentHasLease,
   kHasChildren,

@@ -117,6 +117,8 @@ struct TakeInLease {
 // Renews the leases that hold `names`, if the proof fits every name; otherwise it gets kNotHeld. A
 // new `ttl` replaces the lease's own, and so can bring its deadline forward. It only moves the
 // deadline on if it `adds`, or if the proof has no token and the lease has other holds or waits.
+// From kTakeoversLevel on, a Redis lease that runs out at such an earlier deadline leaves no expiry
+// marks, since its holder has asked for that end.
 struct KeepHeld {
   static constexpr const char* kName = "KeepHeld";
   std::vector<std::string> names{};  // 1 to kClaimsMax
@@ -333,7 +335,14 @@ struct LeaseView {
   bool is_free = true;                // the name has no hold of any state, and no waiter
   Token last_token{};                 // of the cluster
   std::optional<SavedNote> saved{};   // of the name; older servers do not say it
-  operator Totals() const;            // for older visitors
+  // ---- These three come with kTakeoversLevel.
+  // The holder's note has changed since its token was drawn, so the token may be another client's.
+  bool is_rewritten = false;
+  // The lease was renewed after a ContestLease. If it is disputed, a door refuses only the clients
+  // that it knows to be late.
+  bool is_eased = false;
+  std::uint32_t refusals = 0;  // of the name, that a ContestLease has recorded within a day
+  operator Totals() const;     // for older visitors
   friend bool operator==(const LeaseView&, const LeaseView&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, LeaseView& l, unsigned version) {
@@ -341,6 +350,9 @@ struct LeaseView {
         paxos::Named("holder", l.holder) & paxos::Named("is_free", l.is_free) &
         paxos::Named("last_token", l.last_token);
     if (version >= paxos::kFormatVersion + kRenewalsClientLevel) ar& paxos::Named("saved", l.saved);
+    if (version >= paxos::kFormatVersion + kTakeoversClientLevel)
+      ar& paxos::Named("is_rewritten", l.is_rewritten) & paxos::Named("is_eased", l.is_eased) &
+          paxos::Named("refusals", l.refusals);
   }
 };
 

@@ -17,7 +17,8 @@
 //                    and the opaque actions and queries
 //             10     the verdict in a status, and ties (paxos/session/tie.h)
 //      8             force in the history (force.h), ScriptCommit, and excused keys (KeyMarks)
-//             11     reasons as numbers, and all fields of a status
+//      9      11     new tokens for new values, disputes that end early, and guarded counters;
+//                    reasons as numbers, and all fields of a status
 //
 // A release adds at most one level of each kind.
 #pragma once
@@ -34,8 +35,9 @@ inline constexpr std::uint32_t kKeysLevel = 5;
 inline constexpr std::uint32_t kHoldersLevel = 6;
 inline constexpr std::uint32_t kContendersLevel = 7;
 inline constexpr std::uint32_t kForceLevel = 8;
+inline constexpr std::uint32_t kTakeoversLevel = 9;
 // The highest machine level that this version understands.
-inline constexpr std::uint32_t kLockTableLevel = kForceLevel;
+inline constexpr std::uint32_t kLockTableLevel = kTakeoversLevel;
 
 namespace detail {
 // The client level that can carry the operations of a machine level.
@@ -57,6 +59,7 @@ inline constexpr std::uint32_t kContendersClientLevel = detail::ClientLevelFor(k
 inline constexpr std::uint32_t kVerdictClientLevel = 10;
 inline constexpr std::uint32_t kTiesClientLevel = 10;
 inline constexpr std::uint32_t kBatchesClientLevel = 10;
+inline constexpr std::uint32_t kTakeoversClientLevel = detail::ClientLevelFor(kTakeoversLevel);
 inline constexpr std::uint32_t kReasonsClientLevel = 11;
 // The highest client level that this version understands.
 inline constexpr std::uint32_t kClientLevel = kReasonsClientLevel;

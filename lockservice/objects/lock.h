@@ -130,7 +130,8 @@ enum class Denial : std::uint8_t {
   // ---- only of transactions
   kVersionDiffers,
   kNotHolder,    // a token that is checked or given back is not held
-  kWriteLocked,  // another owner holds the value's name in X, or it is the key of a claim
+  kWriteLocked,  // another owner holds the value's name in X, or it is the key of a claim. With a
+                 // `version`: it is the counter of a Redis script, and would be deleted
   kNotANumber,   // an Add finds something else, or its sum does not fit 64 bits
   kFull,         // no room for more values
 };

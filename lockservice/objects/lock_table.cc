@@ -26,6 +26,7 @@ constexpr std::uint32_t kResumesSection = 4;
 constexpr std::uint32_t kHoldersSection = 5;
 constexpr std::uint32_t kContendersSection = 6;
 constexpr std::uint32_t kExcusesSection = 7;
+constexpr std::uint32_t kPastsSection = 8;
 
 // One function for each operation. None: the call waits.
 struct Execute {
@@ -174,6 +175,10 @@ const char* LoadSections(LockTableParts& table, std::uint32_t layout, paxos::Bin
   }
   if (section == kExcusesSection && layout >= detail::kExcusesLevel) {
     if (const char* flaw = table.leases.excused_keys().Load(reader)) return flaw;
+    reader.Read(section);
+  }
+  if (section == kPastsSection && layout >= kTakeoversLevel) {
+    if (const char* flaw = table.leases.LoadPasts(reader)) return flaw;
     reader.Read(section);
   }
   return section == kEndOfSections ? nullptr : "a section that this version does not know";
@@ -381,6 +386,7 @@ std::string LockTable::Snapshot() const {
   if (parts_->locks.contenders().size() > 0 || parts_->leases.HasMarksOrMaster())
     layout = kContendersLevel;
   if (!parts_->leases.excused_keys().empty()) layout = detail::kExcusesLevel;
+  if (parts_->leases.HasPasts()) layout = kTakeoversLevel;
   writer.Write(layout);
   writer.Write(parts_->now.index);
   parts_->locks.Save(writer);
@@ -416,6 +422,10 @@ std::string LockTable::Snapshot() const {
   if (layout >= detail::kExcusesLevel) {
     writer.Write(kExcusesSection);
     parts_->leases.excused_keys().Save(writer);
+  }
+  if (layout >= kTakeoversLevel) {
+    writer.Write(kPastsSection);
+    parts_->leases.SavePasts(writer);
   }
   writer.Write(kEndOfSections);
   return bytes;

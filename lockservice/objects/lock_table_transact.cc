@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lockservice/objects/leases/script_commit.h"
 #include "lockservice/objects/lock_table_parts.h"
 
 namespace lockservice {
@@ -41,7 +42,15 @@ std::optional<Denied> JudgeWrites(const LockTableParts& table, paxos::SessionId 
     if (table.values.IsTiedToALock(name) ||
         !MayWrite(table.locks.Look(name), name, {session, transact.owner}, transact.checks))
       return table.locks.Deny(Denial::kWriteLocked, name);
+    const auto* put = std::get_if<PutValue>(&write);
     const auto* add = std::get_if<AddToValue>(&write);
+    const KeyRecord* key = table.values.keys().Find(KeySpace::kFlat, name);
+    if (add == nullptr && (put == nullptr || put->ends_with_session) &&
+        detail::IsGuardedCounter(key, table.now.levels)) {
+      Denied denied = table.locks.Deny(Denial::kWriteLocked, name);
+      denied.version = key->version;
+      return denied;
+    }
     if (add != nullptr && !table.values.SumOf(*add))
       return table.locks.Deny(Denial::kNotANumber, name);
   }

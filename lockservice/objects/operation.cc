@@ -99,7 +99,7 @@ std::uint32_t detail::LevelOf(const Operation& operation) {
     if (NeedsKeysLevel(*call)) level = kKeysLevel;
     if (NeedsHoldersLevel(*call)) level = kHoldersLevel;
     if (const auto* opaque = std::get_if<OpaqueAction>(&call->action))
-      level = IsScriptCommit(*opaque) ? kScriptsLevel : kContendersLevel;
+      level = LevelOfOpaque(*opaque);
   }
   return std::holds_alternative<Traced>(operation) ? std::max(level, kOriginsLevel) : level;
 }

@@ -23,7 +23,8 @@ using paxos::EndOf;
 using paxos::EventPosition;
 
 // A hold begins with kGranted, and ends with one of the four kinds that follow it. If another
-// client has ended the hold, the `data` of that event says who (force.h).
+// client has ended the hold, the `data` of that event says who (force.h). If an expiry at the Redis
+// door makes no lock disputed, it says why.
 enum class Change : std::uint8_t {
   kGranted,    // `data` is the note, cut to kBusyNoteBytesMax
   kReleased,   // or its session was closed

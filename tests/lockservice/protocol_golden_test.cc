@@ -438,6 +438,39 @@ TEST(ProtocolGoldenTest, U1_ScriptsAndExcusedKeysComeWithLevel8) {
   EXPECT_TRUE(restored.sessions().Snapshot() == log.sessions().Snapshot());
 }
 
+TEST(ProtocolGoldenTest, U1_NewTokensAndThePastsOfLeasesComeWithLevel9) {
+  LockLog log;
+  const SessionId session = log.Open();
+  const auto act = [&](const LeaseAction& action) {
+    log.Call(session, LeaseCall{{Door::kRedis}, action});
+  };
+  const auto view = [&log] { return log.Ask<LeaseView>(DescribeLease{"k"}); };
+  const LeaseAction draw = detail::ActionFor({.new_tokens = {"k"}});
+  golden::ExpectBytesPinned("lockservice", "NewTokens.level9", "a ScriptCommit that draws a token",
+                            paxos::Encode(draw));
+  log.RaiseLevel(kForceLevel);
+  act(OpenLease{milliseconds(400), "", Take{{Claim{"k"}}}});
+  for (const std::uint32_t level : {kForceLevel, kTakeoversLevel}) {
+    log.RaiseLevel(level);
+    const Holder before = view().holder.value_or(Holder{});
+    act(detail::ActionFor({.notes = {{"k", before.note + "+"}}}));
+    act(draw);
+    EXPECT_EQ(view().holder.value_or(Holder{}).token > before.token, level == kTakeoversLevel);
+  }
+  act(ContestLease{{view().lease.value_or(LeaseFacts{}).id}});
+  act(KeepHeld{{"k"}, {}, milliseconds(9)});
+  act(detail::ActionFor({.notes = {{"k", "new"}}}));
+  EXPECT_TRUE(view().is_rewritten && view().is_eased && view().refusals == 1);
+  std::string bytes;
+  paxos::BinaryWriter(&bytes, VersionFor(kTakeoversClientLevel)).Write(view());
+  golden::ExpectBytesPinned("lockservice", "LeaseView.level11", "a lease with a past", bytes);
+  golden::ExpectBytesPinned("lockservice", "Snapshot.level9", "a lease with a past, and a refusal",
+                            log.sessions().Snapshot());
+  LockLog restored;
+  ASSERT_TRUE(restored.sessions().Restore(log.sessions().Snapshot()).ok());
+  EXPECT_TRUE(restored.sessions().Snapshot() == log.sessions().Snapshot());
+}
+
 TEST(ProtocolGoldenTest, U1_TheHistoryNamesForceFromLevel8On) {
   LockLog log;
   const SessionId session = log.Open();

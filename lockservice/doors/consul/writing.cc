@@ -82,7 +82,7 @@ void AcquireAsSeen(const Call& call, const KeyLook& look, const Acquisition& acq
     return call.Reply(Verdict(false));
   }
   const bool is_repeated = holds && look.stored->bytes == call.exchange().request().body &&
-                           look.stored->flags == acquire.flags;
+                           look.stored->flags == acquire.flags && look.sight.refusals == 0;
   is_repeated ? call.Reply(Verdict(true)) : PutWithClaim(call, look, acquire);
 }
 

@@ -3,7 +3,8 @@
 //
 //  1. A lock is disputed if the grant before it expired, was broken, or left its key behind. A door
 //     that refuses a request sends a ContestLease, so that the expiry which follows from the
-//     refusal begins no further dispute.
+//     refusal begins no further dispute. Nor is a holder refused again once it has taken its lock
+//     anew.
 //  2. A request is the holder's if it carries or compares the holder's value.
 //  3. Any other request that meets a disputed lock is counted, logged and refused. The operator can
 //     let it pass. The door then says so in its command, so servers need not agree on the setting.

@@ -25,7 +25,8 @@ inline constexpr std::size_t kShortListingBytes = std::size_t{32} << 10;
 inline constexpr std::size_t kCountedBytesMax = std::size_t{1} << 20;
 
 inline constexpr std::string_view kLockedByAnother =
-    "the key cannot be changed while another door or user has its lock; `lockctl ls` shows who";
+    "the key cannot be changed while another door or user has its lock; `lockctl ls` shows who. "
+    "And only the Redis door deletes the counter of a script";
 
 // The key has a claim on a lock in X.
 inline bool HoldsAlone(const KeyRecord& key) {

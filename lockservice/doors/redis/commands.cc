@@ -171,7 +171,7 @@ void Commands::StartInOrder(LockRequest&& request) {
 }
 
 void Commands::OnOutcome(const LockRequest& request, const LockOutcome& outcome) {
-  if (outcome.meets_companion) {
+  if (outcome.needs_rehearsal) {
     transaction_.RunAlone(request);
   } else if (semaphores::MayMeanACounter(request, outcome)) {
     semaphores::AddCounters(client_, request, outcome,

@@ -17,7 +17,8 @@ constexpr CommandHelp kWhyHelp = {
     .text =
         R"(Shows each hold with its age and note, the queue and your place in it, a deadlock if there is one,
 and how long the last 100 holds took. It also shows the ancestors of NAME at which a request with
---tree may have to wait, and the keys below NAME that etcd's clients wait for.)",
+--tree may have to wait, the keys below NAME that etcd's clients wait for, and whether doors have
+refused to free the lock.)",
     .examples = "lockctl why jobs/nightly\nlockctl why --session 4711 jobs/nightly",
     .exit_codes =
         "0 answered, whether the lock is held or free; 64 usage; 69 no server answers; 75 try "
@@ -77,6 +78,25 @@ std::string TimesSentence(const HoldTimes& times) {
          ".\n";
 }
 
+// 0 also if the servers are too old to tell.
+std::uint32_t AskForRefusals(Cluster& cluster, const std::string& name) {
+  const paxos::Duration patience = cluster.settings().patience;
+  const auto result = cluster.Wait(
+      cluster.client().ReadStale(paxos::net::Now(), DescribeLease{name}, patience), patience);
+  const auto* read = result ? std::get_if<StaleResult>(&*result) : nullptr;
+  const auto* view = read != nullptr ? std::get_if<LeaseView>(&read->reply) : nullptr;
+  return view != nullptr ? view->refusals : 0;
+}
+
+std::string RefusalSentences(std::uint32_t refusals) {
+  if (refusals == 0) return "";
+  return "Disputed: within a day, doors have refused at least " + Counted(refusals, "request") +
+         " to free or shorten this lock that did not show the holder's value.\n"
+         "If refusals pile up, let clients release by value, or start the servers with "
+         "`lockd run --disputes warn`.\n"
+         "The price of that setting: a client that comes late can then free another's lock.\n";
+}
+
 std::string WhyInWords(const WhyFlags& flags, const LockDetail& lock, paxos::LogTime now,
                        const SeenLeases& leases) {
   std::string text = Printable(flags.name) + ": " +
@@ -122,14 +142,17 @@ int ShowWhy(const Settings& settings, const WhyFlags& flags) {
   if (!keys.view) return keys.exit_code;
   const HoldTimes times = HoldTimesOf(*past.view);
   const SeenLeases leases = PeekAtLeases(cluster, lock.view->holds);
+  const std::uint32_t refusals = AskForRefusals(cluster, flags.name);
   if (settings.format == OutputFormat::kJson) {
     boost::json::object object = WhyAsJson(flags, *lock.view, lock.log_time, times, leases);
     object["ancestors"] = AncestorsToJson(*ancestors.view);
     object["keys_below"] = KeysBelowToJson(*keys.view);
+    object["refusals"] = refusals;
     PrintJson(WithStaleness(cluster, std::move(object)));
   } else {
     const std::string text = WhyInWords(flags, *lock.view, lock.log_time, leases) +
-                             TimesSentence(times) + KeysBelowInWords(*keys.view) +
+                             TimesSentence(times) + RefusalSentences(refusals) +
+                             KeysBelowInWords(*keys.view) +
                              AncestorSentences(*ancestors.view, paxos::SessionId(flags.session));
     std::fputs(text.c_str(), stdout);
   }

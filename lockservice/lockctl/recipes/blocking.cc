@@ -155,7 +155,8 @@ int FailToCommit(const Settings& settings, const paxos::Status& why,
                  const std::optional<Denied>& denied) {
   if (why.MayHaveTakenEffect())
     return FailWith(settings, why.Annotate("it may or may not have been written"));
-  if (denied && (denied->why == Denial::kWriteLocked || denied->why == Denial::kNotHolder)) {
+  if (denied && denied->version == Version{} &&
+      (denied->why == Denial::kWriteLocked || denied->why == Denial::kNotHolder)) {
     Cluster cluster(settings);
     const auto lock = PeekAtLock(cluster, denied->name, settings.patience);
     const std::string what = denied->why == Denial::kNotHolder

@@ -20,7 +20,8 @@ constexpr CommandHelp kKeysHelp = {
         R"(For administrators. Keys are the values of `lockctl value`, and the keys of etcd and Consul. du adds
 them up by their names as far as the next slash. delete takes any number of keys, in many commands, so
 it is not atomic, and can be run again. It keeps keys that end with a session, and their ancestors in
-a tree: see `lockctl session end`. The counter of a semaphore is an ordinary key, so stop its users.)",
+a tree: see `lockctl session end`. It also keeps the counters of Redis scripts, which DEL deletes at the
+Redis door. The counter of a semaphore is an ordinary key, so stop its users.)",
     .examples = R"(lockctl keys du
 lockctl keys du cache/                 what the next line deletes
 lockctl keys delete cache/
@@ -95,7 +96,8 @@ class KeyDeleter {
     if (kept_ == 0) return 0;
     return Fail(ExitCode::kConflict, Counted(kept_, "key") + " in use kept, such as " +
                                          Printable(first_kept_) +
-                                         ": `lockctl session ls` shows who has keys and locks");
+                                         ": `lockctl session ls` shows who has keys and locks, and "
+                                         "only the Redis door deletes the counter of a script");
   }
 
  private:

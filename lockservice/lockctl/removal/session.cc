@@ -23,8 +23,9 @@ session shows its user once it has asked for a lock, and one of ZooKeeper only w
 servers have a few native sessions of their own. LOCKS counts holds and waits.
 end frees a session's locks and deletes its keys, and its client is not asked. So stop that client
 first; `lockctl break` is the safe way to take a lock from one that runs. A lease ends as if it had
-expired, with its lock-delay, and durable locks stay. Without --force, end keeps the sessions that have
-locks or keys, and needs all servers to be upgraded.)",
+expired, with its lock-delay, and durable locks stay. So do the values that Redis scripts keep beside
+their locks, such as counters. Without --force, end keeps the sessions that have locks or keys, and
+needs all servers to be upgraded.)",
     .examples = R"(lockctl session ls --door etcd
 lockctl session end 4711
 lockctl session end --door etcd --user ci      all that this user has leaked)",
@@ -141,8 +142,10 @@ class SessionEnder {
   }
 
   [[nodiscard]] int Report() const {
-    PrintOutcome(cluster_.settings(), {{"ended", ended_}, {"kept", kept_}},
-                 Counted(ended_, "session") + " ended");
+    PrintOutcome(
+        cluster_.settings(), {{"ended", ended_}, {"kept", kept_}},
+        Counted(ended_, "session") + " ended" +
+            (values_ == 0 ? "" : "; " + Counted(values_, "value") + " of Redis scripts kept"));
     if (kept_ == 0) return 0;
     return Fail(
         ExitCode::kConflict,
@@ -170,10 +173,14 @@ class SessionEnder {
     for (const auto& [lease, call] : CallForEach<detail::ExpireLease>(leases)) {
       const CallResult result = cluster_.Wait(call).value_or(CallError{CallFailure::kCancelled});
       if (const auto* error = std::get_if<CallError>(&result)) return cluster_.Explain(*error);
-      if (const auto* expired = std::get_if<Leased>(&result); expired != nullptr && lease.tenant)
-        ended_ += expired->count;
-      else
+      const auto* expired = std::get_if<Leased>(&result);
+      if (expired == nullptr || !lease.tenant) {
         page.push_back(lease);
+        continue;
+      }
+      ended_ += expired->count;
+      if (expired->count == 0 && lease.tenant->door == Door::kRedis && lease.locks == 0)
+        values_ += lease.keys;
     }
     return 0;
   }
@@ -202,6 +209,7 @@ class SessionEnder {
   Cluster adopter_{cluster_.settings()};  // a native session is closed from within
   std::uint64_t ended_ = 0;
   std::uint64_t kept_ = 0;
+  std::uint64_t values_ = 0;  // that belong to no one client, and so stay with their leases
 };
 
 int EndSessions(Cluster& cluster, const SessionFlags& flags) {

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "lockservice/objects/keys/listing.h"
+#include "lockservice/objects/leases/script_commit.h"
 #include "paxos/check.h"
 
 namespace lockservice::detail {
@@ -105,7 +106,8 @@ class Editor {
     for (const KeyRecord* key : found) {
       if (const EditFault fault = CheckChange(*key); fault != EditFault::kNone) return fault;
       if (key->HasClaim() && !MayEndClaimOf(*key)) return EditFault::kGuarded;
-      if (IsWriteLocked(key->name)) return EditFault::kWriteLocked;
+      if (IsWriteLocked(key->name) || IsGuardedCounter(key, keys_.now().levels))
+        return EditFault::kWriteLocked;
       if (key->tree.children > 0) return EditFault::kHasChildren;
     }
     const ListKeys shown{.detail = deletion.shows_former ? KeyDetail::kAll : KeyDetail::kOnlyCount};
@@ -226,6 +228,8 @@ class Editor {
         return EditFault::kParentHasLease;
     }
     if (before == nullptr) return EditFault::kNone;
+    if (put.lease > LeaseId{} && IsGuardedCounter(before, keys_.now().levels))
+      return EditFault::kWriteLocked;
     if (const EditFault fault = CheckChange(*before); fault != EditFault::kNone) return fault;
     if (!before->tie || put.lease.value_or(before->lease) == before->lease) return EditFault::kNone;
     if (IsOfRecipe(before->tie->mode)) return EditFault::kBusy;
@@ -253,6 +257,10 @@ class Editor {
     if (put.lease || key.kind == KeyKind::kSavedNote) key.kind = put.kind;
     key.lease = put.lease.value_or(key.lease);
     if (key.lease == LeaseId{}) key.tie.reset();
+    // [S32] A holder that takes its lock again after a refusal would be refused again and again.
+    if (key.tie && put.lease == before->lease && marks_.excused.Has(key.tie->lock) &&
+        keys_.now().levels.machine >= kTakeoversLevel)  // [U1]
+      key.tie->is_guarded = false;
     return key;
   }
 

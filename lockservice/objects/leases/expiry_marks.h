@@ -17,6 +17,10 @@ namespace lockservice::detail {
 
 inline constexpr std::uint32_t kExcusesLevel = kForceLevel;
 
+// Why a Redis lock that has expired leaves no mark, as its event says it from kTakeoversLevel on.
+inline constexpr std::string_view kExpiredAfterRefusal = "its release had been refused";
+inline constexpr std::string_view kExpiredAsAsked = "its TTL had been shortened";
+
 class ExpiryMarks {
  public:
   explicit ExpiryMarks(std::size_t marks_max) : marks_max_(marks_max) {}

@@ -65,7 +65,7 @@ OperationReply HolderSet::Open(LeaseId id, const Tenant& tenant, const EnterHold
   if (!waits && leased == nullptr) return reply;
   const std::chrono::milliseconds ttl = waits ? kTtlInQueue : enter.ttl;
   leases_.Begin({id, tenant, ttl, "", {}, true});
-  // [S32] Its grant may come of an expiry.
+  // [S32] Its grant may come of an expiry. That is settled when it hears of the grant.
   if (waits) leases_.leases_.at(id).is_undisputed = false;
   Add({tenant.door, tenant.user, claim.name, note, enter.owner}, {id, waits});
   if (leased != nullptr) leased->ttl = ttl;
@@ -85,6 +85,7 @@ OperationReply HolderSet::EnterAgain(Entry& entry, const EnterHold& enter) {
     return locks_.Deny(Denial::kBusy, name);
   }
   const bool hears = std::exchange(entry.is_queued, false);
+  if (hears && leases_.KeepsPastOf(lease)) leases_.TakeOverMarks(lease);
   if (!hears && enter.reentry == Reentry::kRefused)
     return locks_.Deny(Denial::kHeldOtherwise, name);
   const auto permits = HoldOf(name, owner, Mode::kPermits);

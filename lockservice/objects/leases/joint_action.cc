@@ -22,6 +22,10 @@ OperationReply JointAction::Apply() {
     Do(write);
     ++done_.count;
   }
+  for (const std::string& name : commit_.new_tokens) {
+    if (!DrawToken(name)) return done_;
+    ++done_.count;
+  }
   return done_;
 }
 
@@ -112,9 +116,20 @@ bool JointAction::Do(NewNote& change) {
       locks_.Look(change.name).hold_count() > 1 ||
       !set_.holders_.Rename(tenant_, found->hold->holder, change))
     return false;
+  if (change.note != found->hold->holder.note) set_.NoteRewrite(*found->lease, change.name);
   locks_.Rewrite(change.name, found->hold, found->hold->holder.owner, std::move(change.note));
   if (change.entries > 0) locks_.SetCount(change.name, found->hold, change.entries);
   set_.NoteRenewal(*found->lease);
+  return true;
+}
+
+// [S04]
+bool JointAction::DrawToken(const std::string& name) {
+  const auto found = actions_.Find(name, {});
+  if (!found || !actions_.MayGoOn(*found->lease)) return false;
+  const auto past = set_.pasts_.find(found->lease->id);
+  if (past == set_.pasts_.end() || past->second.rewritten.erase(name) == 0) return false;
+  locks_.DrawToken(name, found->hold);
   return true;
 }
 

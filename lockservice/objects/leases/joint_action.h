@@ -27,6 +27,7 @@ class JointAction {
   bool Do(ActTogether::Step& step);
   bool Do(NewNote& change);
   void Do(const CompanionWrite& write);
+  bool DrawToken(const std::string& name);
 
   LeaseActions& actions_;
   ScriptCommit commit_;

@@ -88,6 +88,11 @@ std::optional<OperationReply> LeaseActions::Do(ContestLease& contest) {
     for (std::string& name : locks_.NamesHeldBy(contest.lease))
       set_.excused_keys().Add(std::move(name));
   }
+  if (now_.levels.machine >= kTakeoversLevel) {  // [U1]
+    const std::vector<std::string> holds = locks_.NamesHeldBy(contest.lease);
+    for (const std::string& name : std::set(holds.begin(), holds.end()))
+      set_.refusals_.Add(name, now_.log_time);
+  }
   return Leased{{}, contest.lease};
 }
 
@@ -197,6 +202,7 @@ std::optional<OperationReply> LeaseActions::Do(RewriteHeld& rewrite) {
   if (!values_->HasRoomForNote(id, put) || !locks_.HasBytesFor(found->hold, rewrite.note))
     return locks_.Deny(Denial::kFull, name);
 
+  if (rewrite.note != found->hold->holder.note) set_.NoteRewrite(*found->lease, name);
   locks_.Rewrite(name, found->hold, rewrite.owner, std::move(rewrite.note));
   values_->WriteNote(found->hold->holder, put);
   if (rewrite.sequel == Sequel::kHoldIsReleased) {
@@ -253,6 +259,9 @@ std::optional<OperationReply> LeaseActions::Do(OpaqueAction& opaque) {
     set_.redis_master_ = *master;
   } else if (const auto* expire = std::get_if<ExpireLease>(&*action)) {
     if (set_.IsAlive(expire->lease)) {
+      if (now_.levels.machine >= kTakeoversLevel &&
+          set_.OnlyTimesACompanion(expire->lease))  // [U1]
+        return Leased{};
       set_.End({expire->lease}, Change::kExpired);
     } else {
       if (!locks_.force() || locks_.NamesHeldBy(expire->lease).empty()) return Leased{};
@@ -293,8 +302,10 @@ void LeaseActions::Retime(LeaseFacts& lease, const KeepHeld& keep, std::size_t n
   } else if (!keep.ttl || holds_more || is_outdated) {
     set_.Prolong(lease, ttl);
   } else {
+    const bool shortens = lease.deadline > set_.DeadlineAfter(ttl);
     lease.ttl = ttl;
     set_.SetDeadline(lease, set_.DeadlineAfter(ttl));
+    if (shortens && set_.KeepsPastOf(lease)) set_.pasts_[lease.id].is_shortened = true;
   }
 }
 

@@ -69,21 +69,44 @@ bool LeaseSet::UsesMarks(const LeaseFacts& lease) const {
   return lease.tenant.door == Door::kRedis && now_.levels.machine >= kRenewalsLevel;  // [U1]
 }
 
+bool LeaseSet::KeepsPastOf(const LeaseFacts& lease) const {
+  return lease.tenant.door == Door::kRedis && now_.levels.machine >= kTakeoversLevel;  // [U1]
+}
+
+// Why nobody is expected to come late for a lease that expires with this command. Empty: somebody
+// may. Whoever has asked for an early end is still surprised by a break.
+std::string_view LeaseSet::ExcuseOf(const LeaseFacts& lease) const {
+  if (contested_.contains(lease.id)) return detail::kExpiredAfterRefusal;
+  const auto past = pasts_.find(lease.id);
+  const bool ends_as_asked = past != pasts_.end() && past->second.is_shortened && lease.deadline &&
+                             lease.deadline <= now_.log_time && !locks_.IsRevoked(lease.id);
+  return ends_as_asked ? detail::kExpiredAsAsked : "";
+}
+
 void LeaseSet::LeaveMarks(const LeaseFacts& lease) {
   const bool has_keys = (lease.tenant.door == Door::kEtcd || lease.tenant.door == Door::kConsul) &&
                         now_.levels.machine >= kContendersLevel;  // [U1]
-  if ((!has_keys && !UsesMarks(lease)) || contested_.contains(lease.id)) return;
+  if ((!has_keys && !UsesMarks(lease)) || !ExcuseOf(lease).empty()) return;
   for (std::string& name : locks_.NamesHeldBy(lease.id))
     (has_keys ? key_marks_.expired : marks_).Add(std::move(name));
 }
 
+// Nobody has been told the token of a grant that this command has made.
+void LeaseSet::NoteRewrite(const LeaseFacts& lease, const std::string& name) {
+  if (KeepsPastOf(lease) && lease.is_for_one_grant && FirstOfItsCommand(lease.id) != NewId(0))
+    pasts_[lease.id].rewritten.insert(name);
+}
+
+// [S32] A holder whose release was refused would otherwise be refused for as long as it renews.
 void LeaseSet::NoteRenewal(LeaseFacts& lease) {
-  contested_.erase(lease.id);
+  if (contested_.erase(lease.id) > 0 && KeepsPastOf(lease)) pasts_[lease.id].is_eased = true;
   if (now_.levels.machine >= kRenewalsLevel) lease.renewed = now_.index;  // [U1]
 }
 
 void LeaseSet::SetDeadline(LeaseFacts& lease, paxos::LogTime deadline) {
   NoteRenewal(lease);
+  if (const auto past = pasts_.find(lease.id); past != pasts_.end() && lease.deadline != deadline)
+    past->second.is_shortened = false;
   if (lease.deadline) by_deadline_.erase({*lease.deadline, lease.id});
   lease.deadline = deadline;
   by_deadline_.emplace_hint(by_deadline_.end(), deadline, lease.id);
@@ -236,11 +259,14 @@ void LeaseSet::End(const std::vector<LeaseId>& ended, Change how) {
 void LeaseSet::Remove(LeaseId id, Change how) {
   const auto lease = leases_.find(id);
   if (how == Change::kExpired) LeaveMarks(lease->second);
+  const bool says_why = how == Change::kExpired && KeepsPastOf(lease->second);
+  const std::string_view why = says_why ? ExcuseOf(lease->second) : "";
   contested_.erase(id);
+  pasts_.erase(id);
   resumes_.erase(id);
   holders_.OnLeaseEnd(id);
   if (values_ != nullptr) claims().EndKeysOf(id);
-  locks_.EndSession(id, how);
+  locks_.EndSession(id, how, why);
   if (lease->second.deadline) by_deadline_.erase({*lease->second.deadline, id});
   text_bytes_ -= TextBytesOf(lease->second);
   if (const auto own = count_of_tenant_.find(lease->second.tenant); --own->second == 0)
@@ -255,13 +281,18 @@ LeaseView LeaseSet::Answer(const DescribeLease& describe) const {
   LeaseView view{.holder = lock.OldestHolder(),
                  .is_free = lock.hold_count() == 0 && lock.queue().empty(),
                  .last_token = locks_.last_token(),
-                 .saved = values_ != nullptr ? values_->NoteOf(describe.name) : std::nullopt};
+                 .saved = values_ != nullptr ? values_->NoteOf(describe.name) : std::nullopt,
+                 .refusals = refusals_.CountOf(describe.name, now_.log_time)};
   LeaseId id = describe.name.empty() ? describe.lease : LeaseId{};
   if (view.holder) id = view.holder->session;
   const auto lease = leases_.find(id);
   if (lease == leases_.end()) return view;
   view.lease = lease->second;
   view.is_broken = locks_.IsRevoked(id);
+  if (const auto past = pasts_.find(id); past != pasts_.end()) {
+    view.is_rewritten = past->second.rewritten.contains(describe.name);
+    view.is_eased = past->second.is_eased;
+  }
   return view;
 }
 
@@ -381,6 +412,18 @@ const char* LeaseSet::LoadResumes(paxos::BinaryReader& reader) {
   reader.Read(resumes_);
   const auto is_of_a_lease = [this](const auto& each) { return IsAlive(each.first); };
   return std::ranges::all_of(resumes_, is_of_a_lease) ? nullptr : "resumes without their lease";
+}
+
+void LeaseSet::SavePasts(paxos::BinaryWriter& writer) const {
+  writer.Write(pasts_);
+  refusals_.Save(writer);
+}
+
+const char* LeaseSet::LoadPasts(paxos::BinaryReader& reader) {
+  reader.Read(pasts_);
+  refusals_.Load(reader);
+  const auto is_of_a_lease = [this](const auto& each) { return IsAlive(each.first); };
+  return std::ranges::all_of(pasts_, is_of_a_lease) ? nullptr : "a past without its lease";
 }
 
 // Their clients have no reason ever to stop believing in them. [U1] The new log may begin at

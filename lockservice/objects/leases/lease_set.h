@@ -15,6 +15,7 @@
 #include "lockservice/objects/keys/claims.h"
 #include "lockservice/objects/leases/expiry_marks.h"
 #include "lockservice/objects/leases/holder_set.h"
+#include "lockservice/objects/leases/refusals.h"
 #include "lockservice/objects/leases/upkeep.h"
 #include "lockservice/objects/locks/lock_set.h"
 #include "lockservice/objects/value_store.h"
@@ -98,6 +99,10 @@ class LeaseSet {
   }
   // What came with kExcusesLevel.
   [[nodiscard]] detail::ExpiryMarks& excused_keys() { return key_marks_.excused; }
+  // What came with kTakeoversLevel. It follows Load too.
+  [[nodiscard]] bool HasPasts() const { return !pasts_.empty() || !refusals_.empty(); }
+  void SavePasts(paxos::BinaryWriter& writer) const;
+  const char* LoadPasts(paxos::BinaryReader& reader);
   // S24: the endless leases of `from`, with their keys, and their holds under new tokens. It
   // follows ValueStore::CopyDurable.
   void CopyEndless(const LeaseSet& from);
@@ -109,6 +114,14 @@ class LeaseSet {
 
   // A call, or a lease and the index of the command that began its wait.
   using WaitKey = std::pair<paxos::SessionId, std::uint64_t>;
+
+  // What has happened to a lease of the Redis door. Most have no such record.
+  struct Past {
+    bool is_shortened = false;          // to its present deadline
+    bool is_eased = false;              // as in LeaseView
+    std::set<std::string> rewritten{};  // likewise
+    friend PAXOS_SERIALIZE(Past, is_shortened, is_eased, rewritten);
+  };
 
   // ---- how leases begin and go on
   [[nodiscard]] LeaseId NewId(std::size_t nth) const {
@@ -124,7 +137,10 @@ class LeaseSet {
   LeaseFacts& Add(LeaseFacts&& lease);
   [[nodiscard]] bool OnlyTimesACompanion(LeaseId id) const;
   [[nodiscard]] bool UsesMarks(const LeaseFacts& lease) const;
+  [[nodiscard]] bool KeepsPastOf(const LeaseFacts& lease) const;
+  [[nodiscard]] std::string_view ExcuseOf(const LeaseFacts& lease) const;
   void LeaveMarks(const LeaseFacts& lease);
+  void NoteRewrite(const LeaseFacts& lease, const std::string& name);
   void NoteRenewal(LeaseFacts& lease);
   void MakeEndless(LeaseFacts& lease);
   void SetDeadline(LeaseFacts& lease, paxos::LogTime deadline);
@@ -149,6 +165,8 @@ class LeaseSet {
   detail::HolderSet holders_{options_, *this, locks_};
   std::set<LeaseId> contested_;               // since their last renewal
   std::map<LeaseId, std::uint32_t> resumes_;  // of those that have had any
+  std::map<LeaseId, Past> pasts_;
+  detail::Refusals refusals_;
 
   // ---- derived from those
   std::map<paxos::SessionId, std::map<std::uint64_t, WaitKey>> waits_of_session_;  // by seq

@@ -5,7 +5,15 @@
 namespace lockservice::detail {
 namespace {
 
-constexpr char kScriptCommitTag = 0x40;  // no UpkeepAction begins so
+// No UpkeepAction begins with these.
+constexpr char kScriptCommitTag = 0x40;
+constexpr char kWithTokensTag = 0x41;
+
+struct WithTokens {
+  ScriptCommit commit{};
+  std::vector<std::string> new_tokens{};
+  friend PAXOS_SERIALIZE(WithTokens, commit, new_tokens);
+};
 
 bool IsWellFormed(const NewNote& change) {
   const std::size_t bytes_max = change.entries > 0 ? kHolderNoteBytesMax : kNoteBytesMax;
@@ -21,16 +29,29 @@ bool IsWellFormed(const CompanionWrite& write) {
 }  // namespace
 
 OpaqueAction ActionFor(const ScriptCommit& commit) {
-  return {{}, kScriptCommitTag + paxos::Encode(commit)};
+  if (commit.new_tokens.empty()) return {{}, kScriptCommitTag + paxos::Encode(commit)};
+  return {{}, kWithTokensTag + paxos::Encode(WithTokens{commit, commit.new_tokens})};
 }
 
 bool IsScriptCommit(const OpaqueAction& opaque) {
-  return opaque.bytes.starts_with(kScriptCommitTag);
+  return opaque.bytes.starts_with(kScriptCommitTag) || opaque.bytes.starts_with(kWithTokensTag);
+}
+
+std::uint32_t LevelOfOpaque(const OpaqueAction& opaque) {
+  if (opaque.bytes.starts_with(kWithTokensTag)) return kTakeoversLevel;
+  return IsScriptCommit(opaque) ? kScriptsLevel : kContendersLevel;
 }
 
 std::optional<ScriptCommit> ScriptCommitIn(const OpaqueAction& opaque) {
   if (!IsScriptCommit(opaque)) return std::nullopt;
-  auto commit = paxos::Decode<ScriptCommit>(std::string_view(opaque.bytes).substr(1));
+  const std::string_view bytes = std::string_view(opaque.bytes).substr(1);
+  if (opaque.bytes.starts_with(kWithTokensTag)) {
+    auto both = paxos::Decode<WithTokens>(bytes);
+    if (!both.has_value()) return std::nullopt;
+    both->commit.new_tokens = std::move(both->new_tokens);
+    return std::move(both->commit);
+  }
+  auto commit = paxos::Decode<ScriptCommit>(bytes);
   if (!commit.has_value()) return std::nullopt;
   return *std::move(commit);
 }
@@ -42,9 +63,10 @@ std::optional<ScriptCommit> AsScriptCommit(const LeaseAction& action) {
 }
 
 paxos::Status ValidateBesideSteps(const ScriptCommit& commit) {
-  bool is_valid = commit.notes.size() + commit.companions.size() <= kTransactionPartsMax;
+  bool is_valid = commit.size() - commit.together.steps.size() <= kTransactionPartsMax;
   for (const VersionIs& version : commit.versions) is_valid &= IsName(version.name);
   for (const NewNote& change : commit.notes) is_valid &= IsWellFormed(change);
+  for (const std::string& name : commit.new_tokens) is_valid &= IsName(name);
   std::string_view before;
   for (const CompanionWrite& write : commit.companions)
     is_valid &= IsWellFormed(write) && std::exchange(before, write.name) < write.name;

@@ -14,6 +14,7 @@
 
 #include "lockservice/objects/lease.h"
 #include "lockservice/objects/transaction.h"
+#include "paxos/state_machine.h"
 
 namespace lockservice::detail {
 
@@ -22,13 +23,20 @@ inline constexpr std::uint32_t kScriptsLevel = kForceLevel;
 inline bool IsCompanion(const KeyRecord& key) {
   return key.kind == KeyKind::kSavedNote && key.token == Token{};
 }
+// From kTakeoversLevel on, only the Redis door and its TTL delete such a companion. A script would
+// otherwise begin to count anew, and give out its numbers again.
+inline bool IsGuardedCounter(const KeyRecord* key, const paxos::Levels& levels) {
+  return key != nullptr && IsCompanion(*key) && NumberInValue(key->bytes) &&
+         levels.machine >= kTakeoversLevel;  // [U1]
+}
 // A script may also replace a lasting value, so that an operator can set a counter.
 inline bool MayBecomeCompanion(const KeyRecord& key) {
   return IsCompanion(key) || (key.kind == KeyKind::kPlain && key.lease == LeaseId{});
 }
 
 // Changes the only hold of a lock, which must be in X, unbroken, and in a lease for one grant. The
-// token and the deadline stay, but it counts as a renewal, so that a LockStanding shows it.
+// token and the deadline stay, but it counts as a renewal, so that a LockStanding shows it. The
+// table cannot tell whether the new note is a new holder's: see ScriptCommit::new_tokens.
 struct NewNote {
   std::string name{};
   std::string note{};  // a named holder (holder.h) must keep its own
@@ -46,8 +54,8 @@ struct CompanionWrite {
   friend PAXOS_SERIALIZE(CompanionWrite, name, bytes, ttl);
 };
 
-// The steps, the notes and the companions take effect in this order. The answer is that of an
-// ActTogether, whose `count` includes all three. Nothing is done after these:
+// The steps, notes, companions and new tokens take effect in this order. The answer is that of an
+// ActTogether, whose `count` includes them all. Nothing is done after these:
 //   Denial::kVersionDiffers  a lock or a value is not as expected
 //   Denial::kWriteLocked     a companion's name has another kind of value, or another tenant's lock
 //   Denial::kFull            there is no room for the companions
@@ -56,8 +64,11 @@ struct ScriptCommit {
   std::vector<VersionIs> versions{};
   std::vector<NewNote> notes{};
   std::vector<CompanionWrite> companions{};  // sorted by name, each once
+  // Unbroken locks that are LeaseView::is_rewritten. Each gets a new token in its old lease, and no
+  // waiter comes between. This needs kTakeoversLevel, and is encoded only if there are any.
+  std::vector<std::string> new_tokens{};
   [[nodiscard]] std::size_t size() const {
-    return together.steps.size() + notes.size() + companions.size();
+    return together.steps.size() + notes.size() + companions.size() + new_tokens.size();
   }
   friend PAXOS_SERIALIZE(ScriptCommit, together, versions, notes, companions);
 };
@@ -65,6 +76,8 @@ struct ScriptCommit {
 OpaqueAction ActionFor(const ScriptCommit& commit);
 // Otherwise it is an UpkeepAction (upkeep.h).
 bool IsScriptCommit(const OpaqueAction& opaque);
+// The machine level that the action needs, whichever kind it is.
+std::uint32_t LevelOfOpaque(const OpaqueAction& opaque);
 // None: it is another action, or cannot be read.
 std::optional<ScriptCommit> ScriptCommitIn(const OpaqueAction& opaque);
 // This also takes an ActTogether, as a commit that has only steps.

@@ -77,9 +77,12 @@ class LockSet {
   void Move(const std::string& name, LockState::HoldAt hold, paxos::SessionId session) {
     store_->Move(name, hold, session);
   }
-  // `how` is kReleased or kExpired. The session's waits were withdrawn before.
-  void EndSession(paxos::SessionId session, Change how) {
-    detail::EndSession(*store_, session, how);
+  // The hold must be in X, and no key may be tied to it.
+  void DrawToken(const std::string& name, LockState::HoldAt hold) { store_->DrawToken(name, hold); }
+  // `how` is kReleased or kExpired, and `why` the data of the events. The session's waits were
+  // withdrawn before.
+  void EndSession(paxos::SessionId session, Change how, std::string_view why = {}) {
+    detail::EndSession(*store_, session, how, why);
   }
   void Revoke(paxos::SessionId session) { store_->Revoke(session); }
   // Ends lock-delays and min-holds, and breaks holds at their max-hold.

@@ -133,6 +133,15 @@ void LockStore::Move(const std::string& name, LockState::HoldAt hold, paxos::Ses
   Record(ref, Change::kGranted, hold->holder.note);
 }
 
+void LockStore::DrawToken(const std::string& name, LockState::HoldAt hold) {
+  const HoldRef ref{locks_.find(name), hold};
+  Holder holder = NewHolder(hold->owner(), hold->holder.note);
+  holder.count = hold->holder.count;
+  Record(ref, Change::kTakenOver);
+  Regrant(ref, holder, hold->state, Terms(hold->terms()));
+  Record(ref, Change::kGranted, hold->holder.note);
+}
+
 void LockStore::Index(HoldRef ref) {
   LockState& lock = ref.lock->second;
   lock.Index(ref.hold);

@@ -81,6 +81,8 @@ class LockStore {
   void RaiseLimit(const std::string& name, std::uint32_t limit);
   // To another session, under the same token.
   void Move(const std::string& name, LockState::HoldAt hold, paxos::SessionId session);
+  // In the same session, under a new token.
+  void DrawToken(const std::string& name, LockState::HoldAt hold);
   // Tells the watchers, except of a contender that waits. A new hold in R begins as one.
   void Record(HoldRef ref, Change change, std::string_view data = {});
   // In an order that must not show.

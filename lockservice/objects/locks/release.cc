@@ -31,8 +31,8 @@ std::variant<LockError, std::vector<HoldRef>> FindHolds(LockStore& store, const 
 }
 
 // The hold goes, or lingers for its lock-delay or min-hold. `how` is kReleased or kExpired.
-void End(LockStore& store, HoldRef ref, Change how) {
-  store.Record(ref, how);
+void End(LockStore& store, HoldRef ref, Change how, std::string_view why = {}) {
+  store.Record(ref, how, why);
   const Terms& terms = ref.hold->terms();
   paxos::LogTime until = store.now().log_time;
   if (how == Change::kExpired) until += terms.lock_delay;  // [S12]
@@ -156,12 +156,12 @@ OperationReply Apply(LockStore& store, const Break& breaking) {
   return released;
 }
 
-void EndSession(LockStore& store, paxos::SessionId session, Change how) {
+void EndSession(LockStore& store, paxos::SessionId session, Change how, std::string_view why) {
   for (const HoldRef ref : store.HoldsByName(session)) {
     if (ref.hold->state == HoldState::kConfirmed) {
       Leave(store, ref, how);
     } else {
-      End(store, ref, how);
+      End(store, ref, how, why);
     }
   }
   store.ForgetSession(session);

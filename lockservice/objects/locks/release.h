@@ -29,7 +29,7 @@ OperationReply Apply(LockStore& store, paxos::SessionId session, const Confirm& 
 OperationReply Apply(LockStore& store, const Break& breaking);
 
 // `how` is kReleased or kExpired.
-void EndSession(LockStore& store, paxos::SessionId session, Change how);
+void EndSession(LockStore& store, paxos::SessionId session, Change how, std::string_view why = {});
 void FireTimers(LockStore& store);
 
 }  // namespace lockservice::detail

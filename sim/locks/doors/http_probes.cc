@@ -253,8 +253,7 @@ class KeyDisputeProbe final : public CallingProbe {
     follows_refusal_ = std::exchange(is_refused_, false);
     Call(is_at_etcd_ ? EtcdGrantOf(seconds{1}) : DrawSession(), [this](const HttpAnswer& opened) {
       lease_ = opened.Needed("/ID");
-      Call(is_at_etcd_ ? EtcdTryOf(name_, lease_)
-                       : HttpRequestOf("PUT /v1/kv/" + name_ + "?acquire=" + lease_, lease_),
+      Call(is_at_etcd_ ? EtcdTryOf(name_, lease_) : AcquireRequest(),
            [this](const HttpAnswer& tried) {
              if (!tried.Says("true")) return Leave();
              ++holders_ == 1 || random().Chance(1, 4) ? TakeWhenFree() : Delete();
@@ -279,11 +278,25 @@ class KeyDisputeProbe final : public CallingProbe {
              PAXOS_CHECK("INV-36", !is_refused_ || follows_crash_, name_, is_at_etcd_);
              if (follows_refusal_) CountJudged();
            }
+           if (is_refused_ && !is_at_etcd_ && IsCalm() && HasLevel(lockservice::kTakeoversLevel) &&
+               random().Chance(1, 2))
+             return AcquireAgain();
            if (!is_refused_ || random().Chance(1, 2)) return EndLease();
            Call(LeaseRequestOf("keepalive", "renew"),
                 [this](const auto& /*renewed*/) { EndLease(); });
          },
          {.other_status = 501});
+  }
+
+  void AcquireAgain() {
+    Call(AcquireRequest(), [this](const HttpAnswer& tried) {
+      follows_crash_ = false;
+      tried.Says("true") ? Delete() : Leave();
+    });
+  }
+
+  [[nodiscard]] std::string AcquireRequest() const {
+    return HttpRequestOf("PUT /v1/kv/" + name_ + "?acquire=" + lease_, lease_);
   }
 
   void EndLease() {

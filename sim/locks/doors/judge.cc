@@ -52,7 +52,12 @@ void DoorJudge::Follow(CommandIndex index, const std::string& name, Lock& lock) 
       holder.token == Token{} && spec.HoldsOn(name).empty() && spec.QueueOf(name).empty();
   if (const auto lease = spec.leases().find(holder.session); lease != spec.leases().end()) {
     state.is_lost = spec.IsRevoked(holder.session) || lease->second.ttl == milliseconds{1};
-    if (lease->second.is_undisputed) undisputed_.insert(holder.token);
+    if (lease->second.is_undisputed || spec.IsEased(holder.session))
+      undisputed_.insert(holder.token);
+    // The price of ending a dispute: from here on, a late client can free the lock.
+    if (spec.IsEased(holder.session) && holder.token == lock.states.back().token && lock.belief &&
+        lock.belief->is_among_blind)
+      lock.belief.reset();
   }
   const LockSpec::Hold* oldest = spec.Find(name, holder.token);
   state.is_held_below = (oldest != nullptr && IsOfRecipe(oldest->mode)) ||
@@ -136,7 +141,8 @@ void DoorJudge::OnBelief(const ClientHost& client, const DoorAttempt& attempt, I
   if (IsAnyones(attempt)) return;
   ++told_;
   const Belief belief{&client, client.clock_epoch(), until,
-                      attempt.waives_delay ? Duration{} : attempt.lock_delay};
+                      attempt.waives_delay ? Duration{} : attempt.lock_delay,
+                      attempt.blindness == Blindness::kUser};
   for (const std::string& name : attempt.names) {
     Lock& lock = names_.at(name);
     const Token token = TokenOf(attempt, name);

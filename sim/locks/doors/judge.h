@@ -84,6 +84,7 @@ class DoorJudge final : public LockSpectator {
     std::uint64_t clock_epoch = 0;
     Instant until{};
     Duration lock_delay{};
+    bool is_among_blind = false;  // other clients free locks by name
   };
   // Of a name, from a command on.
   struct State {

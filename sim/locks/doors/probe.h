@@ -117,7 +117,9 @@ std::unique_ptr<DoorProbe> MakeChannelProbe(const DoorProbe::Setting& setting);
 std::unique_ptr<DoorProbe> MakeOrderProbe(const DoorProbe::Setting& setting);
 std::unique_ptr<DoorProbe> MakePermitProbe(const DoorProbe::Setting& setting);
 std::unique_ptr<DoorProbe> MakeCounterProbe(const DoorProbe::Setting& setting);
+// ---- succession_probes.cc
 std::unique_ptr<DoorProbe> MakeDisputeProbe(const DoorProbe::Setting& setting);
+std::unique_ptr<DoorProbe> MakeTakeoverProbe(const DoorProbe::Setting& setting);
 // ---- waiter_probes.cc
 std::unique_ptr<DoorProbe> MakeLostTryProbe(const DoorProbe::Setting& setting);
 std::unique_ptr<DoorProbe> MakeQueryProbe(const DoorProbe::Setting& setting);
@@ -141,13 +143,14 @@ inline constexpr std::array kProbeKinds{
     ProbeKind{"paired", "ordered pairs", MakeOrderProbe},
     ProbeKind{"permits", "calls for permits", MakePermitProbe, 3},
     ProbeKind{"counted", "calls to counters", MakeCounterProbe},
-    ProbeKind{"disputes", "ends of disputes", MakeDisputeProbe},
+    ProbeKind{"disputes", "releases that no crash precedes", MakeDisputeProbe},
     ProbeKind{"deletes", "deletes after refusals", MakeKeyDisputeProbe, 2},
     ProbeKind{"woken", "ends of watched holds", MakeLostTryProbe},
     ProbeKind{"queried", "answers to queries", MakeQueryProbe},
     ProbeKind{"outer", "grants of outer locks", MakeOuterLockProbe},
     ProbeKind{"premises", "premises of scripts", MakePremiseProbe, 2},
     ProbeKind{"numbered", "numbers from scripts", MakeFenceProbe, 2},
-    ProbeKind{"swapped", "swaps of values", MakeSwapProbe, 2}};
+    ProbeKind{"swapped", "swaps of values", MakeSwapProbe, 2},
+    ProbeKind{"fenced", "tokens after takeovers", MakeTakeoverProbe, 2}};
 
 }  // namespace paxos::sim

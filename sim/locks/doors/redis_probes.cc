@@ -232,58 +232,6 @@ class CounterProbe final : public DoorProbe {
   std::int64_t change_ = 0;  // that the last call asks for
 };
 
-// [INV-36] A refusal by the guard for disputed locks ends with its lock. The probe takes a name of
-// its own on one connection, and frees it on another without its value. Some of its holders die.
-class DisputeProbe final : public DoorProbe {
- public:
-  explicit DisputeProbe(const Setting& setting) : DoorProbe(setting, DoorPort::kRedis, 2) {}
-
- private:
-  void Act() override {
-    asked_at_ = cluster().now();
-    Send(RespOf({"SET", name_, "pooled", "NX", "PX", "900"}), 0);
-  }
-
-  std::size_t Hear(std::string_view bytes, std::size_t connection) override {
-    if (connection == 1) return HearOfRelease(bytes);
-    if (bytes == "+OK\r\n" && random().Chance(2, 3)) {
-      SendRelease();
-      return bytes.size();
-    }
-    was_refused_ = was_refused_ && bytes == kRespNil;
-    Think();
-    return bytes.size();
-  }
-
-  void SendRelease() {
-    const std::string plain = RespOf({"DEL", name_});
-    const std::array ways{plain, RespOf({"MULTI"}) + plain + RespOf({"EXEC"}),
-                          RespOf({"GETDEL", name_}),
-                          RespOf({"EVAL", "return redis.call('del', KEYS[1]) + 0", "1", name_})};
-    Send(ways.at(random().Below(ways.size())), 1);
-  }
-
-  std::size_t HearOfRelease(std::string_view bytes) {
-    if (bytes.starts_with('+')) return bytes.find('\n') + 1;
-    const bool is_refused = bytes.find("may be late") != std::string_view::npos;
-    PAXOS_CHECK("INV-36", !is_refused || !was_refused_, name_);
-    if (was_refused_) CountJudged();
-    // Under faults, the door may fail to record its refusal before the lock expires.
-    was_refused_ = is_refused && judge().IsCalmSince(asked_at_) && spec().OldestOn(name_);
-    Think();
-    return bytes.size();
-  }
-
-  void OnLeft() override {
-    was_refused_ = false;
-    name_ = NewName("disputed");
-  }
-
-  std::string name_ = NewName("disputed");
-  Time asked_at_{};
-  bool was_refused_ = false;  // the release of the grant before
-};
-
 }  // namespace
 
 std::unique_ptr<DoorProbe> MakeChannelProbe(const DoorProbe::Setting& setting) {
@@ -297,9 +245,6 @@ std::unique_ptr<DoorProbe> MakePermitProbe(const DoorProbe::Setting& setting) {
 }
 std::unique_ptr<DoorProbe> MakeCounterProbe(const DoorProbe::Setting& setting) {
   return std::make_unique<CounterProbe>(setting);
-}
-std::unique_ptr<DoorProbe> MakeDisputeProbe(const DoorProbe::Setting& setting) {
-  return std::make_unique<DisputeProbe>(setting);
 }
 
 }  // namespace paxos::sim

@@ -98,6 +98,7 @@ struct HolderDraw {
         write.ttl = random.Chance(1, 4) ? lockservice::kEndless : operations.Ttl();
       if (random.Chance(2, 3)) commit.companions.push_back(write);
     }
+    if (spec.KnowsTakeovers() && random.Chance(1, 2)) commit.new_tokens = {named.lock};
     return commit;
   }
 };

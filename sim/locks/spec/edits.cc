@@ -122,7 +122,7 @@ class EditSpec {
       if (const EditFault fault = FaultOfChange(key); fault != EditFault::kNone) return fault;
       if (IsKeptAsLost(key) || (IsGuarded(key) && !known_.contains(key.name)))
         return EditFault::kGuarded;
-      if (IsLockedByAnother(key.name)) return EditFault::kWriteLocked;
+      if (IsLockedByAnother(key.name) || locks_.IsCounter(&key)) return EditFault::kWriteLocked;
       if (key.tree.children != 0) return EditFault::kHasChildren;
       events_.push_back(keys_.Drop(key, revision_, key.lease));
       ++result.page.count;
@@ -143,6 +143,11 @@ class EditSpec {
           FaultOfChange(before), FaultOfNewLease(before, key.lease, put)}) {
       if (fault != EditFault::kNone) return fault;
     }
+    if (put.lease.value_or(LeaseId{}) != LeaseId{} && locks_.IsCounter(found))
+      return EditFault::kWriteLocked;
+    if (locks_.KnowsTakeovers() && key.tie && put.lease == before.lease &&
+        std::ranges::count(locks_.excused_keys(), key.tie->lock) > 0)
+      key.tie->is_guarded = false;
     key.bytes = put.bytes.value_or(before.bytes);
     key.flags = put.flags;
     key.tree.modified_on = Fresh("").tree.modified_on;

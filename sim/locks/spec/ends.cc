@@ -48,9 +48,9 @@ LockSpec::Reply LockSpec::Do(SessionId session, const lockservice::Confirm& conf
   return lockservice::Touched{};
 }
 
-void LockSpec::Finish(const Hold* hold, Change how) {
+void LockSpec::Finish(const Hold* hold, Change how, const std::string& why) {
   const Hold was = *hold;
-  Record(was, how, how == Change::kLeft ? was.terms.durable_owner : "");
+  Record(was, how, how == Change::kLeft ? was.terms.durable_owner : why);
   LogTime until{};
   if (how == Change::kExpired) until = now_.log_time + was.terms.lock_delay;  // S12
   if ((how == Change::kExpired || how == Change::kReleased) && was.state != HoldState::kBroken)

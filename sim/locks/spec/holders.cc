@@ -136,6 +136,8 @@ HolderSpec::Reply HolderSpec::EnterAgain(Named& named, const lockservice::EnterH
   if (named.is_queued && !has_it && enter.queues && !is_broken) spec_.Renew(lease, kPlaceIsKept);
   if (is_broken || (named.is_queued && !has_it)) return spec_.Deny(Denial::kBusy, named.lock);
   const bool was_queued = std::exchange(named.is_queued, false);
+  if (was_queued && spec_.KnowsTakeovers() && named.tenant.door == lockservice::Door::kRedis)
+    lease.is_undisputed = std::erase(spec_.expired_at_redis_, named.lock) == 0;
   const Reentry reentry = was_queued ? Reentry::kReplaces : enter.reentry;
   const bool mixes_permits =
       has_it ? HoldIn(spec_, named, mode)->claim.permits != enter.claim.permits

@@ -46,6 +46,7 @@ class HolderSpec {
                                 const lockservice::detail::ScriptCommit& commit) const;
   [[nodiscard]] std::optional<Reply> WhyNot(const Tenant& tenant,
                                             const lockservice::detail::ScriptCommit& commit) const;
+  bool DrawToken(const Tenant& tenant, const std::string& name);
   bool Renote(const Tenant& tenant, const lockservice::detail::NewNote& change);
   // `opened`: the lease for its new TTL, or 0.
   void Store(const lockservice::detail::CompanionWrite& write, lockservice::LeaseId opened);

@@ -131,7 +131,12 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
                                              const lockservice::ContestLease& contest) {
   if (!KnowsRenewals()) return LockError::kBadOperation;
   if (const auto error = WhyNotFor(tenant, contest.lease)) return *error;
-  contested_[contest.lease] = leases_.at(contest.lease).renewed;
+  contested_.insert(contest.lease);
+  std::set<std::string> names;
+  for (const Hold* hold : HoldsOf(contest.lease)) {
+    if (KnowsTakeovers() && names.insert(hold->claim.name).second)
+      refusals_.emplace_back(hold->claim.name, now_.log_time);
+  }
   const bool has_keys =
       tenant.door == lockservice::Door::kEtcd || tenant.door == lockservice::Door::kConsul;
   if (has_keys && now_.levels.machine >= 8)  // U1
@@ -159,6 +164,13 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& ten
     return done;
   }
   if (const auto* expire = std::get_if<lockservice::detail::ExpireLease>(&*action)) {
+    for (const auto& [place, key] : keys_.all()) {
+      const bool is_companion =
+          key.kind == lockservice::KeyKind::kSavedNote && key.token == Token{};
+      if (KnowsTakeovers() && is_companion && key.lease == expire->lease &&
+          WeightOf(key.lease) == 1)
+        return done;
+    }
     done.count = leases_.contains(expire->lease) ? 1 : 0;
     if (done.count == 1) EndLeases({expire->lease}, LeaseChange::kBroken);
     if (done.count == 1 || forcing_ == nullptr || HoldsOf(expire->lease).empty()) return done;
@@ -208,7 +220,7 @@ LockSpec::Reply LockSpec::AfterWaitOf(LeaseId id, const Reply& reply) {
   }
   if (!lease.is_for_one_grant) return Leased{{}, id, kEndless, *taken};
   const milliseconds ttl = std::min(lease.ttl, lockservice::kTtlAfterWaitMax);
-  if (KnowsRenewals()) lease.renewed = now_.index;
+  NoteRenewal(lease);
   if (ttl != kEndless) SetDeadline(lease, now_.log_time + Longer(ttl), LeaseChange::kServed, ttl);
   return Leased{{}, id, ttl, *taken};
 }
@@ -291,6 +303,7 @@ milliseconds LockSpec::Keep(Lease& lease, const lockservice::KeepHeld& keep, std
   if (!keep.ttl || (keep.proof.token == Token{} && has_more)) return Renew(lease, ttl);
   const LogTime deadline = now_.log_time + Longer(ttl);
   const bool shortens = !lease.deadline || deadline < *lease.deadline;
+  if (shortens && lease.deadline && KnowsTakeovers()) asked_to_end_[lease.id] = deadline;
   if (shortens) cut_short_[lease.id] = now_.index;
   lease.ttl = ttl;
   SetDeadline(lease, deadline, shortens ? LeaseChange::kShortened : LeaseChange::kRenewed, ttl);
@@ -347,6 +360,7 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& ten
           NoteBytesMaxFor(rewrite.note.size()) + hold->holder.note.size())
     return Deny(Denial::kFull, name);
 
+  NoteNewNote(*hold, rewrite.note);
   Edit(hold).holder.owner = rewrite.owner;
   Edit(hold).holder.note = rewrite.note;
   rewritten_.insert(rewrite.token);
@@ -391,7 +405,7 @@ Duration LockSpec::Longer(milliseconds ttl) const {
 
 // Returns the TTL that has begun.
 milliseconds LockSpec::Renew(Lease& lease, milliseconds ttl) {
-  if (KnowsRenewals()) lease.renewed = now_.index;
+  NoteRenewal(lease);
   if (lease.ttl == kEndless) return kEndless;
   const LogTime deadline = now_.log_time + Longer(ttl);
   SetDeadline(lease, std::max(deadline, lease.deadline.value_or(deadline)), LeaseChange::kRenewed,
@@ -401,7 +415,7 @@ milliseconds LockSpec::Renew(Lease& lease, milliseconds ttl) {
 
 void LockSpec::SetDeadline(Lease& lease, LogTime deadline, LeaseChange why, milliseconds ttl) {
   lease.deadline = deadline;
-  if (KnowsRenewals()) lease.renewed = now_.index;
+  NoteRenewal(lease);
   listener_.OnLease(lease, why, ttl);
 }
 
@@ -434,7 +448,7 @@ void LockSpec::MarkNamesOf(LeaseId id) {
   const bool has_keys = (door == Door::kEtcd || door == Door::kConsul) && KnowsContenders();
   if (!has_keys && (door != Door::kRedis || !KnowsRenewals())) return;
   std::vector<std::string>& marks = has_keys ? expired_keys_ : expired_at_redis_;
-  if (contested_.contains(id) && contested_.at(id) == leases_.at(id).renewed) return;
+  if (!ExcuseOf(id).empty()) return;
   MarkNames(HoldsOf(id), limits_, marks);
 }
 
@@ -468,10 +482,13 @@ void LockSpec::EndLeases(const std::vector<LeaseId>& ended, LeaseChange why) {
   for (const LeaseId id : ended) {
     if (why != LeaseChange::kExpired) cut_short_[id] = now_.index;
     if (why == LeaseChange::kExpired || why == LeaseChange::kBroken) MarkNamesOf(id);
+    const bool says_why =
+        KnowsTakeovers() && leases_.at(id).tenant.door == lockservice::Door::kRedis;
+    const std::string excuse = says_why && why != LeaseChange::kClosed ? ExcuseOf(id) : "";
     listener_.OnLease(leases_.extract(id).mapped(), why, {});
     EndKeysOf(id);
     for (const Hold* hold : HoldsOf(id))
-      Finish(hold, why == LeaseChange::kClosed ? Change::kReleased : Change::kExpired);
+      Finish(hold, why == LeaseChange::kClosed ? Change::kReleased : Change::kExpired, excuse);
   }
 }
 

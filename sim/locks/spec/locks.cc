@@ -294,10 +294,11 @@ void LockSpec::CheckExclusion(const Hold& hold) const {
 
 void LockSpec::Record(const Hold& hold, Change change, const std::string& data) {
   if (hold.waits && change != Change::kBroken) return;
+  const std::string force = EndsHold(change) ? ForceAgainst(hold) : "";
   events_.Record({.name = hold.claim.name,
                   .change = change,
                   .session = hold.holder.session,
-                  .data = EndsHold(change) ? ForceAgainst(hold) : data.substr(0, 1024),
+                  .data = force.empty() ? data.substr(0, 1024) : force,
                   .token = hold.holder.token,
                   .mode = hold.mode,
                   .held = std::chrono::duration_cast<std::chrono::milliseconds>(

@@ -4,8 +4,8 @@
 // beside the real tables; where the two differ, one of them is wrong.
 //
 // locks.cc grants, durable.cc takes over, ends.cc ends holds, looks.cc searches the lists,
-// transactions.cc has transactions, leases.cc has leases, and origins.cc origins. Events, keys,
-// claims, edits and holders have classes of their own, in the headers of those names.
+// transactions.cc has transactions, leases.cc and pasts.cc leases, and origins.cc origins. Events,
+// keys, claims, edits and holders have classes of their own, in the headers of those names.
 #pragma once
 
 #include <chrono>
@@ -147,6 +147,12 @@ class LockSpec {
   }
 
   [[nodiscard]] bool WasRewritten(Token token) const { return rewritten_.contains(token); }
+  [[nodiscard]] bool KnowsTakeovers() const { return now_.levels.machine >= 9; }  // U1
+  [[nodiscard]] bool IsEased(LeaseId lease) const { return eased_.contains(lease); }
+  // Only the Redis door may delete it.
+  [[nodiscard]] bool IsCounter(const Key* key) const;
+  // Adds what came with level 9 to the view of `name`.
+  void AddPast(const std::string& name, lockservice::LeaseView& view) const;
   [[nodiscard]] std::uint32_t ResumesOf(LeaseId lease) const {
     return resumes_.contains(lease) ? resumes_.at(lease) : 0;
   }
@@ -231,7 +237,7 @@ class LockSpec {
   Reply Do(SessionId session, const lockservice::Confirm& confirm);
   [[nodiscard]] std::vector<const Hold*> HitBy(const lockservice::Break& breaking) const;
   Reply Do(const lockservice::Break& breaking);
-  void Finish(const Hold* hold, Change how);
+  void Finish(const Hold* hold, Change how, const std::string& why = "");
   void EndKeysOf(SessionId session);
   void BreakOne(const Hold* hold, const lockservice::Break& breaking);
 
@@ -305,6 +311,9 @@ class LockSpec {
   void SetDeadline(Lease& lease, LogTime deadline, LeaseChange why, Ttl ttl);
   void ExpireLeases();
   void EndBrokenLeases();
+  void NoteRenewal(Lease& lease);
+  void NoteNewNote(const Hold& hold, const std::string& note);
+  [[nodiscard]] std::string ExcuseOf(LeaseId id) const;
   void MarkNamesOf(LeaseId id);
   void MarkIfBrokenAtOnce(const lockservice::Break& breaking);
   void WithdrawForLease(Call wait);
@@ -321,7 +330,11 @@ class LockSpec {
   std::set<Token> seized_;
   std::map<LeaseId, Lease> leases_;
   std::map<LeaseId, CommandIndex> cut_short_;
-  std::map<LeaseId, CommandIndex> contested_;  // with the last renewal before that
+  std::set<LeaseId> contested_;  // and not renewed since
+  std::set<LeaseId> eased_;
+  std::map<LeaseId, LogTime> asked_to_end_;  // by then
+  std::set<std::pair<std::string, Token>> of_another_value_;
+  std::vector<std::pair<std::string, LogTime>> refusals_;
   std::vector<std::string> expired_at_redis_;  // the oldest first
   std::set<std::pair<std::string, Token>> freed_;
   std::set<Token> rewritten_;

@@ -173,6 +173,7 @@ struct Answers {
     }
     view.saved = locks.keys().NoteOf(describe.name);
     view.is_broken = view.lease && locks.IsRevoked(view.lease->id);
+    locks.AddPast(describe.name, view);
     return view;
   }
   lockservice::QueryReply operator()(const lockservice::GetValue& get) const {

@@ -55,6 +55,10 @@ HolderSpec::Reply HolderSpec::Commit(SessionId caller, const Tenant& tenant,
     Store(write, lease);
     ++all.count;
   }
+  for (const std::string& name : commit.new_tokens) {
+    if (!DrawToken(tenant, name)) return all;
+    ++all.count;
+  }
   return all;
 }
 
@@ -135,9 +139,26 @@ bool HolderSpec::Renote(const Tenant& tenant, const NewNote& change) {
     });
     named_.push_back({tenant, change.name, change.note, holder.owner, lease.id});
   }
+  spec_.NoteNewNote(*hold, change.note);
   holder.note = change.note;
   if (change.entries > 0) holder.count = change.entries;
-  lease.renewed = spec_.index();
+  spec_.NoteRenewal(lease);
+  return true;
+}
+
+bool HolderSpec::DrawToken(const Tenant& tenant, const std::string& name) {
+  const LockSpec::Hold* hold = spec_.Proved(tenant, name, {});
+  if (hold == nullptr || spec_.IsRevoked(hold->holder.session) ||
+      !spec_.of_another_value_.contains({name, hold->holder.token}))
+    return false;
+  const lockservice::Holder former = hold->holder;
+  spec_.Record(*hold, lockservice::Change::kTakenOver);
+  spec_.freed_.emplace(name, former.token);
+  LockSpec::Edit(hold).holder.token = spec_.newest_[name] = ++spec_.last_token_;
+  LockSpec::Edit(hold).holder.since = spec_.log_time();
+  spec_.listener_.OnGrantOver(name, former);
+  spec_.Record(*hold, lockservice::Change::kGranted, former.note);
+  spec_.listener_.OnGranted(name, hold->holder);
   return true;
 }
 

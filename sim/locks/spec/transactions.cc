@@ -52,7 +52,15 @@ std::optional<LockSpec::Reply> LockSpec::WriteInto(KeySpec::Keys& after, Session
       if (hold->mode == Mode::kExclusive && hold->IsGranted() && !may)
         return Deny(Denial::kWriteLocked, name);
     }
-    if (const auto* put = std::get_if<lockservice::PutValue>(&write)) {
+    const auto* put = std::get_if<lockservice::PutValue>(&write);
+    const bool would_go = put != nullptr ? put->ends_with_session
+                                         : std::holds_alternative<lockservice::DeleteValue>(write);
+    if (const Key* key = keys_.Find(KeySpace::kFlat, name); would_go && IsCounter(key)) {
+      lockservice::Denied denied = Deny(Denial::kWriteLocked, name);
+      denied.version = key->version;
+      return denied;
+    }
+    if (put != nullptr) {
       after[place] = {.name = name,
                       .bytes = put->bytes,
                       .lease = put->ends_with_session ? session : SessionId{}};

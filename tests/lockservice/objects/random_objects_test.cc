@@ -56,6 +56,7 @@ class BothVersions {
     if (context_.index.value() > 300) context_.levels.machine = kKeysLevel;
     if (context_.index.value() > 360) context_.levels.machine = kContendersLevel;
     if (context_.index.value() > 400) context_.levels.machine = kForceLevel;
+    if (context_.index.value() > 440) context_.levels.machine = kTakeoversLevel;
     const std::string command = paxos::EncodeCommand(NextCommand());
     const paxos::Applied expected = AppliedOf(spec_.Apply(context_, command));
     const paxos::Applied applied = sessions_.Apply(context_, command);

@@ -3,38 +3,51 @@
 #include <algorithm>
 
 #include "lockservice/doors/redis/locks/outcome.h"
+#include "lockservice/objects/leases/expiry_marks.h"
 
 namespace lockservice::doors::redis {
 namespace {
 
-// A connection of a pool also remembers
-// grants that were freed through another connection, and those do not make it late.
-bool MayHaveExpired(Gateway& gateway, const Caller& caller, const std::string& name,
-                    LeaseId lease) {
-  constexpr std::uint32_t kEventsOfAGrant = 16;
-  const paxos::CommandIndex granted{FirstOfItsCommand(lease).value()};
+using lockservice::detail::kExpiredAfterRefusal;
+using lockservice::detail::kExpiredAsAsked;
+
+// Whether the grant is known to have ended without its holder's doing.
+bool WasLost(Gateway& gateway, const Caller& caller, const std::string& name, LeaseId lease) {
+  constexpr std::uint32_t kEventsOfAGrant = 64;
+  const paxos::CommandIndex before{FirstOfItsCommand(lease).value() - 1};
   const auto peeked = gateway.Peek(
-      caller, ReadEvents{.name = name, .after = EndOf(granted), .limit = kEventsOfAGrant});
+      caller, ReadEvents{.name = name, .after = EndOf(before), .limit = kEventsOfAGrant});
   if (!peeked.has_value()) return true;
-  // If the history is too short to tell, the client counts as late, which is the safe side.
-  return std::ranges::none_of(std::get<EventPage>(peeked->reply).events,
-                              [lease](const Event& event) {
-                                return event.session == lease && event.change == Change::kReleased;
-                              });
+  return std::ranges::any_of(std::get<EventPage>(peeked->reply).events, [lease](const Event& end) {
+    return end.session == lease && end.data != kExpiredAfterRefusal &&
+           end.data != kExpiredAsAsked &&
+           (end.change == Change::kExpired || end.change == Change::kRemoved);
+  });
 }
 
 }  // namespace
 
-// If the client is the late one, the holder is another client, which may come late too.
-bool ReportDisputes(const DoorContext& context, const Caller& caller, const OwnGrants& grants,
+// A connection of a pool also remembers grants that have ended through another connection. And it
+// is late only once, since it serves other clients afterwards.
+void ForgetUnlessLate(Gateway& gateway, const Caller& caller, const std::string& name,
+                      const LeaseView& lock, OwnGrants& grants) {
+  const OwnGrants::Grant* grant = grants.Find(name);
+  if (grant == nullptr || !lock.lease || grant->lease == lock.lease->id) return;
+  if (grant->came_late_at ? grant->came_late_at != lock.lease->id
+                          : !WasLost(gateway, caller, name, grant->lease))
+    grants.Remove(name);
+}
+
+// If the client is the late one, the holder is another client, which may come late too. But a
+// late client deletes only once, so a connection that insists may well be the holder's.
+bool ReportDisputes(const DoorContext& context, const OwnGrants& grants,
                     const std::vector<std::string>& disputed) {
   Disputes& disputes = context.gateway.disputes();
   for (const std::string& name : disputed) disputes.Report(context, Door::kRedis, name);
   if (disputed.empty() || !disputes.refuses()) return false;
   const auto taken = std::ranges::find_if(
       disputed, [&grants](const std::string& name) { return grants.Find(name) != nullptr; });
-  return taken == disputed.end() ||
-         !MayHaveExpired(context.gateway, caller, *taken, grants.Find(*taken)->lease) ||
+  return taken == disputed.end() || grants.Find(*taken)->came_late_at ||
          !disputes.MayTakeForLate(*taken, grants.Find(*taken)->lease);
 }
 

@@ -10,7 +10,7 @@ namespace {
 constexpr std::string_view kScriptSaysNo = "ERR ERROR";
 constexpr std::string_view kIsNoCache =
     "ERR Quorate keeps only locks, and is no cache. Without NX, this command only extends a lock "
-    "that is held with this very value";
+    "that is held with this very value, or replaces one that has no TTL";
 
 std::int64_t LeastLeft(const LockOutcome& outcome) {
   std::int64_t least = std::numeric_limits<std::int64_t>::max();
@@ -56,7 +56,7 @@ void WriteLook(RespWriter out, const Caller& caller, const LockRequest& request,
       WriteValue(out, first);
       return out.Integer(left);
     case Wording::kTokenOrNil:
-      if (!holds_all || first.holder->token == Token{}) return out.Nil();
+      if (!holds_all || first.holder->token == Token{} || first.is_rewritten) return out.Nil();
       return out.Integer(static_cast<std::int64_t>(first.holder->token.value()));
     case Wording::kLeastLeftOrNil:
       return holds_all ? out.Integer(std::max<std::int64_t>(left, 0)) : out.Nil();
@@ -116,6 +116,16 @@ bool IsOfTenant(const LeaseView& view, const Caller& caller) {
 
 bool IsHeldWithValue(const LeaseView& view, const Caller& caller, const std::string& value) {
   return IsOfTenant(view, caller) && view.holder->note == value;
+}
+
+bool Overwrites(const LockRequest& request, const LeaseView& view, const Caller& caller) {
+  return request.wording == Wording::kOkOrNoCache && IsOfTenant(view, caller) &&
+         !view.lease->deadline && view.holder->note != request.value;
+}
+
+bool AwaitsToken(const LockRequest& request, const LeaseView& view, const Caller& caller) {
+  return request.wording == Wording::kTokenOrNil && view.is_rewritten && !view.is_broken &&
+         IsHeldWithValue(view, caller, request.value);
 }
 
 void WriteOutcome(RespWriter out, const Caller& caller, const LockRequest& request,

@@ -19,7 +19,7 @@ struct LockOutcome {
   std::vector<LeaseView> views{};
   paxos::LogTime log_time{};  // these two are of the latest of these reads
   paxos::CommandIndex index{};
-  bool meets_companion = false;  // so nothing was done, and the request must be rehearsed
+  bool needs_rehearsal = false;  // so nothing was done (transaction.h)
 };
 
 // As PTTL says it.
@@ -35,6 +35,10 @@ inline bool ShowsCompanion(const LeaseView& view) {
 // Values are public, so a hold of another door or user never counts.
 bool IsOfTenant(const LeaseView& view, const Caller& caller);
 bool IsHeldWithValue(const LeaseView& view, const Caller& caller, const std::string& value);
+// It is a plain SET that takes the place of the caller's lock, since that has no TTL.
+bool Overwrites(const LockRequest& request, const LeaseView& view, const Caller& caller);
+// It is a FENCE that can be answered only when the lock has got a new token.
+bool AwaitsToken(const LockRequest& request, const LeaseView& view, const Caller& caller);
 
 void WriteOutcome(RespWriter out, const Caller& caller, const LockRequest& request,
                   const LockOutcome& outcome);

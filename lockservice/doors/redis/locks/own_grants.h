@@ -24,11 +24,13 @@ class OwnGrants {
   struct Grant {
     LeaseId lease{};
     std::size_t value_hash = 0;
+    // Once it has expired: the later grant that the connection has tried to free.
+    std::optional<LeaseId> came_late_at{};
     [[nodiscard]] bool MayHave(std::string_view value) const { return value_hash == Hash(value); }
   };
 
   void Add(std::string_view name, std::string_view value, LeaseId lease) {
-    if (newer_.size() == kRememberedMin) older_ = std::exchange(newer_, {});
+    if (newer_.size() >= kRememberedMin) older_ = std::exchange(newer_, {});
     newer_[Hash(name)] = {lease, Hash(value)};
     Note(lease);
   }
@@ -52,6 +54,10 @@ class OwnGrants {
       if (const auto found = table->find(Hash(name)); found != table->end()) return &found->second;
     }
     return nullptr;
+  }
+
+  void NoteLate(std::string_view name, LeaseId successor) {
+    if (const Grant* grant = Find(name)) newer_[Hash(name)] = {grant->lease, 0, successor};
   }
 
   void Remove(std::string_view name) {

@@ -84,8 +84,7 @@ void Planner::PlanOnLease(std::vector<std::string> names, LeaseId lease, Calls& 
   // The holder may set a later deadline before this call is applied.
   if (request_.evidence == Evidence::kConnection && IsDisputed(0))
     keep.seen = seen_.views[0].lease->deadline ? leasing::kNeverShortens : paxos::LogTime{};
-  const bool may_be_late = grants_.Find(request_.names.front()) != nullptr && !IsOwnGrant(0);
-  if (request_.evidence == Evidence::kEither && may_be_late && first.holder &&
+  if (request_.evidence == Evidence::kEither && IsLate(0) && first.holder &&
       first.holder->note != request_.value)
     keep.seen = leasing::kNeverShortens;
   if (grants_.horizon())
@@ -135,10 +134,16 @@ bool Planner::IsOwnGrant(std::size_t place) const {
   return grant != nullptr && view.lease && view.lease->id == grant->lease;
 }
 
+// See ForgetUnlessLate.
+bool Planner::IsLate(std::size_t place) const {
+  return grants_.Find(request_.names[place]) != nullptr && !IsOwnGrant(place);
+}
+
 // The client may be the late holder of the grant before this one.
 bool Planner::IsDisputed(std::size_t place) const {
-  const std::optional<LeaseFacts>& lease = seen_.views[place].lease;
-  return del_rule_ == DelRule::kUser && lease && !lease->is_undisputed && !IsOwnGrant(place);
+  const LeaseView& view = seen_.views[place];
+  return del_rule_ == DelRule::kUser && view.lease && !view.lease->is_undisputed &&
+         (view.is_eased ? IsLate(place) : !IsOwnGrant(place));
 }
 
 // For a lock of the client's tenant.

@@ -48,6 +48,7 @@ class Planner {
   [[nodiscard]] bool IsHeld(std::size_t place) const;
   [[nodiscard]] bool GetsNewValue(const LeaseView& view) const;
   [[nodiscard]] bool MayBeStamped(std::size_t place) const;
+  [[nodiscard]] bool IsLate(std::size_t place) const;
   [[nodiscard]] bool IsDisputed(std::size_t place) const;
   [[nodiscard]] bool MayActWithoutValue(std::size_t place) const;
 

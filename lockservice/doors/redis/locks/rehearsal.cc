@@ -39,12 +39,14 @@ std::optional<LockOutcome> Rehearsal::Play(const LockRequest& request, std::size
   }
   if (bytes > bytes_max) return std::nullopt;
   const Lock& first = locks_.at(request.names.front());
-  if (request.wording == Wording::kTokenOrNil && first.view.lease &&
-      OpeningOf(first.view.lease->id) != nullptr)
+  const bool is_new = first.view.lease && OpeningOf(first.view.lease->id) != nullptr;
+  if (request.wording == Wording::kTokenOrNil &&
+      (is_new || (notes_.contains(request.names.front()) && first.form == Form::kPlain)))
     return LockOutcome{
-        Wrong("the token of a new lock is known only after EXEC, or after the script")};
-
-  if (request.verb == Verb::kReplace || (request.is_plain_set() && first.is_watched))
+        Wrong("the token of a new lock or value is known only after EXEC, or after the script")};
+  if (AwaitsToken(request, first.view, caller_)) tokens_due_.insert(request.names.front());
+  if (request.verb == Verb::kReplace || (request.is_plain_set() && first.is_watched) ||
+      Overwrites(request, first.view, caller_))
     return Replace(request);
   return Decide(request);
 }
@@ -87,11 +89,17 @@ LockOutcome Rehearsal::Decide(const LockRequest& request) {
   return outcome;
 }
 
-// A lock with a TTL (time to live) is promised to its holder until then, whatever a client's clock
-// says. And if a waiter came between the two grants, the client would not have the lock.
+// Only a script takes over a lock with a TTL (time to live), since a command cannot have looked at
+// it. And if a waiter came between the two grants, the client would not have the lock.
 LockOutcome Rehearsal::Replace(const LockRequest& request) {
   LockOutcome outcome = Look(request);
   const Lock& lock = locks_.at(request.names.front());
+  if (lock.form == Form::kCompanion && request.verb != Verb::kReplace &&
+      !lock.view.lease->deadline) {
+    Put({request.names.front(), request.value, request.ttl});  // a counter must not become a lock
+    outcome.is_done = true;
+    return outcome;
+  }
   LockRequest part = request;
   part.verb = lock.view.is_free || !IsHeldWithValue(lock.view, caller_, request.value)
                   ? Verb::kTry

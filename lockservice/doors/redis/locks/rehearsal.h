@@ -52,6 +52,8 @@ class Rehearsal {
   void NoteCompared(const std::string& name) { locks_.at(name).is_compared = true; }
   // All its locks must have been added. None: their values have more than `bytes_max`.
   std::optional<LockOutcome> Play(const LockRequest& request, std::size_t bytes_max);
+  // A FENCE has met these locks. The rehearsal is void, and must follow their new tokens.
+  [[nodiscard]] const std::set<std::string>& tokens_due() const { return tokens_due_; }
   void MoveChangesTo(lockservice::detail::ScriptCommit& commit);
 
   // ---- what only scripts do
@@ -91,6 +93,7 @@ class Rehearsal {
   bool lets_disputes_pass_ = false;
   std::vector<std::string> disputed_;
   std::set<std::string> touched_;
+  std::set<std::string> tokens_due_;
 };
 
 }  // namespace lockservice::doors::redis

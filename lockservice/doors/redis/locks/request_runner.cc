@@ -12,7 +12,7 @@ paxos::Status RequestRunner::Start(const Caller& caller, LockRequest&& request) 
   request_ = std::move(request);
   outcome_.is_done = false;
   outcome_.freed = 0;
-  outcome_.meets_companion = false;
+  outcome_.needs_rehearsal = false;
   outcome_.views.clear();
   outcome_.views.resize(request_.names.size());
   has_read_ = false;
@@ -89,9 +89,12 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
   outcome_.log_time = std::max(outcome_.log_time, result->log_time);
   outcome_.index = std::max(outcome_.index, result->index);
   if (--reads_left_ > 0) return;
-  outcome_.meets_companion =
-      outcome_.freed == 0 && std::ranges::any_of(outcome_.views, ShowsCompanion);
-  if (outcome_.meets_companion) return Finish();
+  outcome_.needs_rehearsal =
+      outcome_.freed == 0 && std::ranges::any_of(outcome_.views, [this](const LeaseView& lock) {
+        return ShowsCompanion(lock) || Overwrites(request_, lock, *caller_) ||
+               AwaitsToken(request_, lock, *caller_);
+      });
+  if (outcome_.needs_rehearsal) return Finish();
   if (const std::optional<std::string> why = Judge()) return FinishAfterCalls(Wrong(*why));
   if (paxos::Status possible = planner().CheckLevel(); !possible.ok())
     return Finish(std::move(possible));
@@ -103,16 +106,17 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
 
 // Says why the request is refused, and then plans the calls that record the refusal.
 std::optional<std::string> RequestRunner::Judge() {
+  if (request_.evidence == Evidence::kValue) return std::nullopt;
+  for (std::size_t each = 0; each < request_.names.size(); ++each)
+    ForgetUnlessLate(gateway_, *caller_, request_.names[each], outcome_.views[each], grants_);
   const std::vector<std::string> disputed = planner().Disputed();
-  if (ReportDisputes(options_.context, *caller_, grants_, disputed)) {
+  if (ReportDisputes(options_.context, grants_, disputed)) {
     for (const LeaseView& view : outcome_.views) AddContest(*caller_, view, calls_);
   }
   if (!disputed.empty() && !gateway_.disputes().refuses()) del_rule_ = DelRule::kAny;
-  // A late client deletes once, so this connection's next DEL is another client's.
-  for (std::size_t each = 0; each < request_.names.size(); ++each) {
-    if (request_.frees() && request_.evidence == Evidence::kConnection &&
-        !planner().IsOwnGrant(each))
-      grants_.Remove(request_.names[each]);
+  for (std::size_t each = 0; each < request_.names.size() && request_.frees(); ++each) {
+    if (!planner().IsOwnGrant(each))
+      grants_.NoteLate(request_.names[each], outcome_.views[each].lease.value_or(LeaseFacts{}).id);
   }
   std::optional<std::string> why = planner().WhyRefused();
   if (why && disputed.empty()) {  // lock libraries swallow the error

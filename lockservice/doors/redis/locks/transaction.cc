@@ -69,7 +69,6 @@ struct Transaction::Run {
   // ---- in place of requests
   std::shared_ptr<const std::string> script{};
   ScriptCall call{};
-  std::vector<std::string> declared{};
   // A script first runs as short work, so that a renewal does not wait for all slow scripts.
   Work work = Work::kShort;
 
@@ -162,17 +161,10 @@ void Transaction::RunAlone(LockRequest request) {
 
 void Transaction::RunScript(std::shared_ptr<const std::string> text, const ScriptCall& call) {
   if (!client_.HasRights()) return client_.Refuse({paxos::ErrorCode::kNotPermitted, ""});
-  if (call.keys.size() > kClaimsMax) return client_.Refuse(Wrong("a script has at most 64 keys"));
   if (!client_.IsServed()) return;
   if (!client_.gateway().feed().has_contenders)  // [U1] its steps could stop halfway
     return client_.Refuse({paxos::ErrorCode::kUnavailable, std::string(kNotUpgraded)});
-  const auto run = std::make_shared<Run>(Run{.script = std::move(text), .call = call});
-  for (const std::string_view key : call.keys) {
-    std::optional<std::string> name = client_.NameOf(key);
-    if (!name) return;
-    run->declared.push_back(*std::move(name));
-  }
-  Attempt(run);
+  Attempt(std::make_shared<Run>(Run{.script = std::move(text), .call = call}));
 }
 
 void Transaction::Attempt(const std::shared_ptr<Run>& run) {
@@ -207,6 +199,7 @@ bool Transaction::LookAt(const std::string& name, Run& run, Rehearsal& rehearsal
     run.bytes_seen > kAnswersBytesMax ? client_.Refuse(TooLarge()) : client_.Out().NilArray();
     return false;
   }
+  ForgetUnlessLate(client_.gateway(), client_.steps.caller(), name, *view, client_.grants);
   run.commit.together.expected.push_back(StandingOf(name, *view, lock->waiting));
   const KeyRecord* value = client_.gateway().feed().store.Find(KeySpace::kFlat, name);
   if (view->is_free)
@@ -228,8 +221,10 @@ void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& re
   if (!client_.gateway().disputes().refuses()) rehearsal.LetDisputesPass();
   run->commit = {};
   run->bytes_seen = 0;
+  bool is_answered = false;
   const auto look_at = [&](const std::string& name) {
-    return rehearsal.Knows(name) || LookAt(name, *run, rehearsal);
+    is_answered = !rehearsal.Knows(name) && !LookAt(name, *run, rehearsal);
+    return !is_answered;
   };
   for (const auto& [name, standing] : run->watched) {
     if (!look_at(name)) return;
@@ -237,9 +232,14 @@ void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& re
   for (const LockRequest& request : run->requests) {
     if (!std::ranges::all_of(request.names, look_at)) return;
   }
-
-  if (!std::ranges::all_of(run->declared, look_at)) return;
-  paxos::Result<std::string> answers = Play(*run, rehearsal);
+  paxos::Result<std::string> answers =
+      run->script ? PlayScript(client_, rehearsal, look_at, *run->script, run->call, run->work)
+                  : Play(*run, rehearsal);
+  if (is_answered) return;
+  if (const std::set<std::string>& due = rehearsal.tokens_due(); !due.empty()) {
+    run->commit.new_tokens.assign(due.begin(), due.end());
+    return client_.steps.Act(ActionFor(run->commit), [this, run](const auto&) { Attempt(run); });
+  }
   const bool is_slow = run->script && !answers.has_value() &&
                        answers.error().code() == paxos::ErrorCode::kOverloaded;
   if (is_slow && std::exchange(run->work, Work::kLong) == Work::kShort)
@@ -256,9 +256,9 @@ std::vector<LeaseAction> Transaction::ReportOnce(Run& run, const Rehearsal& rehe
   const std::vector<std::string>& disputed = rehearsal.disputed();
   if (disputed.empty() || std::exchange(run.has_reported, true)) return {};
   const Caller& caller = client_.steps.caller();
-  const bool may_be_holder =
-      ReportDisputes(client_.commons.context, caller, client_.grants, disputed);
-  for (const std::string& name : disputed) client_.grants.Remove(name);
+  const bool may_be_holder = ReportDisputes(client_.commons.context, client_.grants, disputed);
+  for (const std::string& name : disputed)
+    client_.grants.NoteLate(name, rehearsal.ViewOf(name).lease.value_or(LeaseFacts{}).id);
   if (!may_be_holder) return {};
   std::set<std::string> left;
   if (run.script) left = rehearsal.touched();
@@ -316,7 +316,6 @@ bool Transaction::TakeTurn(const std::shared_ptr<Run>& run) {
 }
 
 paxos::Result<std::string> Transaction::Play(const Run& run, Rehearsal& rehearsal) {
-  if (run.script) return PlayScript(client_, rehearsal, *run.script, run.call, run.work);
   const Caller& caller = client_.steps.caller();
   std::string answers;
   RespWriter out(answers, client_.version);

@@ -4,7 +4,8 @@
 //                ^              | a watched one has changed: nil                  | one has changed
 //                '----------------------------------------------------------------'
 //
-// So a transaction is one command of the log, or none if it changes nothing.
+// So a transaction is one command of the log, or none if it changes nothing. A script is rehearsed
+// likewise, and each of its keys is looked at when it first uses it, all within one turn.
 //
 // Of several transactions that write one lock at the same time, all but one would have to begin
 // again. So those of one server take turns. A transaction that only reads waits for nobody.
@@ -55,7 +56,7 @@ class Transaction {
   // Adds a key to the rehearsal, and to what the commit expects. False: the client is answered.
   bool LookAt(const std::string& name, Run& run, Rehearsal& rehearsal);
   void Rehearse(const std::shared_ptr<Run>& run, const ReadResult& read);
-  // Gives the answers.
+  // Gives the answers to its requests.
   paxos::Result<std::string> Play(const Run& run, Rehearsal& rehearsal);
   // Gives the calls that record a refusal.
   std::vector<LeaseAction> ReportOnce(Run& run, const Rehearsal& rehearsal);

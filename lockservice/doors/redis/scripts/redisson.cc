@@ -261,6 +261,7 @@ void AnswerToken(Client& client, std::vector<std::string> names) {
   client.steps.ReadOrFail(first, [&client, names](const ReadResult& read) {
     const auto& view = std::get<LeaseView>(read.reply);
     if (!IsOfTenant(view, *client.caller)) return AnswerToken(client, names);
+    if (view.is_rewritten) return client.Out().Nil();  // only FENCE draws the next token
     client.Out().Bulk(std::to_string(view.holder->token.value()));
   });
 }

@@ -45,18 +45,10 @@ bool NamesOwnerIn(std::string_view value, std::string_view word, std::string_vie
          (!IntegerOf(word) || (value.starts_with(word) && std::ranges::none_of(value, is_letter)));
 }
 
-// As "4711" in "4711:write". A count is shorter, and a time is longer.
-bool MayBeProcessIdIn(std::string_view value, std::string_view word) {
-  constexpr std::size_t kDigitsMin = 3;
-  constexpr std::size_t kDigitsMax = 9;
-  return word.size() >= kDigitsMin && word.size() <= kDigitsMax && IntegerOf(word) &&
-         value.starts_with(word) && IsFieldOf(value, word);
-}
-
 paxos::Status CannotChange() {
   return Wrong(
-      "the script would change a lock that is broken, shared, another user's, or held with another "
-      "value");
+      "the script would change a lock that is broken, shared or another user's, or take over one "
+      "that a client of another door waits for");
 }
 
 }  // namespace
@@ -73,15 +65,18 @@ std::int64_t TimeAsInRedis(paxos::Duration to_deadline, std::chrono::millisecond
 // ---- what the script knows ------------------------------------------------------------------
 
 paxos::Status ScriptKeys::Admit(const std::string& name, Right right) {
-  if (!rehearsal_.Knows(name)) return Wrong("the script uses a key that is not among its KEYS");
+  const bool is_used = !used_.insert(name).second;
+  if (used_.size() > kClaimsMax) return Wrong("a script uses at most 64 keys");
+  if (!look_at_(name)) return Wrong("the script may not read one of its keys");
   // In Redis the key would be free.
   if (const LeaseView& view = LockOf(name).view;
       freed_.contains(name) && !view.is_free && !view.holder)
     return Wrong("the script uses a key after deleting it, but a waiter gets that lock");
+  if (!LockOf(name).view.is_free && !is_used) found_.insert(name);
   has_lock_ = has_lock_ || (LockOf(name).form != Form::kCompanion && !LockOf(name).view.is_free &&
                             !set_.contains(name));
   if (right == Right::kRead) return paxos::Status::Ok();
-  if (IsBesideItsLock(name)) rehearsal_.NoteCompared(name);
+  if (IsBesideItsLock(name) || HasFoundTicket(name)) rehearsal_.NoteCompared(name);
   return client_.gateway().Permit(client_.steps.caller(), right, name);
 }
 
@@ -119,31 +114,50 @@ bool ScriptKeys::IsBesideItsLock(const std::string& name) const {
           own_commands_.contains(lease->renewed.value()));
 }
 
-// A word that is no random id, such as a mode, may be in the values of two owners.
+// Some holders show themselves by a key that is named after the lock's value.
+bool ScriptKeys::HasFoundTicket(const std::string& name) const {
+  const std::optional<Holder>& holder = LockOf(name).view.holder;
+  if (!holder || holder->note.size() < kIdBytesMin || IsFieldOf(name, holder->note)) return false;
+  return std::ranges::any_of(
+      found_, [&holder](const std::string& other) { return IsFieldOf(other, holder->note); });
+}
+
+// A lock without a TTL has its end in its value, which a successor reads and then compares.
 bool ScriptKeys::KeepsOwner(const std::string& name, const std::string& value) const {
   const LeaseView& view = LockOf(name).view;
   const auto proof = proofs_.find(name);
   if (proof == proofs_.end() || !view.holder || !view.lease) return false;
-  const std::string& owner = proof->second;
-  const std::string& before = view.holder->note;
-  // A lock without a TTL has its end in its value, which a successor reads and then compares.
-  if (owner == before && view.lease->deadline) return true;
-  const auto is_new_owner = [&](std::string_view word) {
-    return (NamesOwnerIn(value, word, name) || MayBeProcessIdIn(value, word)) &&
-           !IsFieldOf(before, word);
-  };
-  const auto digits =
-      std::ranges::count_if(owner, [](unsigned char sign) { return std::isdigit(sign) != 0; });
-  if (owner.size() >= 2 * kIdBytesMin && digits > 1 && IsFieldOf(value, owner)) return true;
-  return IsFieldOf(value, owner) && std::ranges::none_of(call_.argv, is_new_owner);
+  return IsFieldOf(value, proof->second) ||
+         (proof->second == view.holder->note && view.lease->deadline);
 }
 
-bool ScriptKeys::HoldsALockBeside(const std::string& name) const {
-  return std::ranges::any_of(seen_, [&](const std::string& other) {
-    const Rehearsal::Lock& lock = LockOf(other);
-    const bool is_new = lock.view.holder && lock.view.holder->token == Token{};
-    return other != name && lock.form != Form::kCompanion && (is_new || proofs_.contains(other));
-  });
+// It has taken the lock when that was free, or has named its holder.
+bool ScriptKeys::Holds(const std::string& name) const {
+  const Rehearsal::Lock& lock = LockOf(name);
+  return lock.form != Form::kCompanion && lock.view.holder &&
+         (proofs_.contains(name) ||
+          (lock.view.holder->token == Token{} && !taken_over_.contains(name)));
+}
+
+// As a lock it would end with its client's session, or by a break, and then count anew.
+bool ScriptKeys::IsCounter(const std::string& name) const {
+  const Rehearsal::Lock& lock = LockOf(name);
+  const auto end_of = [this](const std::string& each) {
+    return LockOf(each).view.lease.value_or(LeaseFacts{}).deadline.value_or(paxos::LogTime::max());
+  };
+  return lock.form == Form::kPlain && !lock.is_awaited && lock.view.holder &&
+         IntegerOf(lock.view.holder->note) &&
+         std::ranges::count(call_.argv, lock.view.holder->note) == 0 &&
+         std::ranges::any_of(used_, [&](const std::string& other) {
+           return Holds(other) && end_of(other) < end_of(name);
+         });
+}
+
+std::chrono::milliseconds ScriptKeys::TtlLeft(const std::string& name) const {
+  const std::optional<LeaseFacts>& lease = LockOf(name).view.lease;
+  if (!lease || !lease->deadline) return kEndless;
+  const std::int64_t left = TimeAsInRedis(*lease->deadline - rehearsal_.now(), kMillisecond);
+  return std::max<std::int64_t>(left, 1) * kMillisecond;
 }
 
 const KeyRecord* ScriptKeys::StoredValueOf(const std::string& name) const {
@@ -185,6 +199,7 @@ paxos::Status ScriptKeys::Set(const std::string& name, const std::string& value,
   if (!seen_.contains(name) || KeyOfName(name).starts_with(redisson::kAnswerPrefix))
     return Create(name, value, ttl);
   set_.insert(name);
+  written_.insert(name);
   return Do({.verb = Verb::kTry, .value = value, .ttl = ttl.value_or(kEndless)}, name);
 }
 
@@ -205,29 +220,24 @@ paxos::Status ScriptKeys::Overwrite(const std::string& name, const std::string& 
     rehearsal_.Put({name, value, ttl});
     return paxos::Status::Ok();
   }
-  if (!lock.view.holder || !lock.view.lease || lock.form != Form::kPlain ||
-      !rehearsal_.CanRewrite(name))
+  if (!lock.view.holder || lock.form == Form::kOtherHash || !rehearsal_.CanRewrite(name))
     return CannotChange();
+  written_.insert(name);
   const bool is_new = lock.view.holder->token == Token{};
-  if (is_new || KeepsOwner(name, value) || IsBesideItsLock(name)) {
+  if (lock.form == Form::kPlain && (is_new || KeepsOwner(name, value) || IsBesideItsLock(name))) {
     rehearsal_.Rewrite({name, value});
     return ttl ? Do({.verb = Verb::kKeep, .value = value, .ttl = *ttl}, name) : paxos::Status::Ok();
   }
-  // A counter that a script has read and given a TTL is a lock, and must not stop the next holder.
-  const bool is_counter =
-      IntegerOf(value) && IntegerOf(lock.view.holder->note) && HoldsALockBeside(name);
-  if (is_counter) rehearsal_.NoteCompared(name);
-  const std::optional<paxos::LogTime> deadline = lock.view.lease->deadline;
-  if (deadline && !proofs_.contains(name) && !is_counter)
-    return Wrong(
-        "the script changes the value of a lock that has a TTL, which only its holder may do: read "
-        "the value first, and pass it or its owner's id as an argument");
-  if (deadline && !ttl)
-    ttl = std::max<std::int64_t>(TimeAsInRedis(*deadline - rehearsal_.now(), kMillisecond), 1) *
-          kMillisecond;
-  return Do(
-      {.verb = Verb::kReplace, .value = value, .ttl = ttl.value_or(kEndless), .replaces_any = true},
-      name);
+  // A key that each holder of a lock reads and rewrites must not keep the next holder out, although
+  // it is disputed whenever it has expired.
+  const auto is_its_lock = [this](const std::string& other) {
+    return Holds(other) || (LockOf(other).view.is_free && !freed_.contains(other));
+  };
+  if (seen_.contains(name) && std::ranges::any_of(seen_, is_its_lock))
+    rehearsal_.NoteCompared(name);
+  taken_over_.insert(name);
+  const std::chrono::milliseconds left = ttl.value_or(TtlLeft(name));
+  return Do({.verb = Verb::kReplace, .value = value, .ttl = left, .replaces_any = true}, name);
 }
 
 paxos::Result<std::int64_t> ScriptKeys::Add(const std::string& name, std::int64_t amount) {
@@ -241,6 +251,7 @@ paxos::Result<std::int64_t> ScriptKeys::Add(const std::string& name, std::int64_
   if (!sum || __builtin_add_overflow(*sum, amount, &*sum))
     return Wrong("value is not an integer or out of range");
   const std::string value = std::to_string(*sum);
+  if (!view.is_free) seen_.insert(name);
   const paxos::Status written = view.is_free ? Create(name, value, {}) : Overwrite(name, value, {});
   if (!written.ok()) return written;
   return *sum;
@@ -272,12 +283,15 @@ paxos::Status ScriptKeys::SetEntries(const std::string& name, const std::string&
 }
 
 paxos::Status ScriptKeys::End() {
-  for (const std::string& name : std::exchange(set_, {})) {
+  for (const std::string& name : written_) {
     const Rehearsal::Lock lock = LockOf(name);
-    if (!lock.view.holder || !lock.view.lease || lock.view.lease->deadline) continue;
+    const std::chrono::milliseconds ttl = TtlLeft(name);
+    if (!lock.view.holder || !(IsCounter(name) || (set_.contains(name) && ttl == kEndless)))
+      continue;
     if (lock.form == Form::kHash) return StoresData("writes a hash without a TTL");
+    rehearsal_.NoteCompared(name);
     paxos::Status stored = Delete(name);
-    if (stored.ok()) stored = Create(name, lock.view.holder->note, kEndless);
+    if (stored.ok()) stored = Create(name, lock.view.holder->note, ttl);
     if (!stored.ok()) return stored;
   }
   for (const std::string& name : seen_) {

@@ -6,14 +6,18 @@
 //   is free                    takes the lock, if the script has read the key and gives it a TTL.
 //                              Otherwise it makes a companion (objects/leases/script_commit.h)
 //   is a companion             replaces it
-//   is the script's own lock   changes its value, under the same token
-//   is another's lock          takes it over under a new token if it has no TTL, or is refused
+//   seems the script's lock    changes its value. The token stays until FENCE is asked again
+//   is another lock            takes it over under a new token, if it is the same user's
+//
+// A wrong guess of the holder gives no two values one token. A number that the script computes, and
+// that outlasts a lock of the script, is a counter, and becomes a companion in any case.
 //
 // After an error, the script must be refused as a whole.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -33,10 +37,12 @@ std::int64_t TimeAsInRedis(paxos::Duration to_deadline, std::chrono::millisecond
 class ScriptKeys {
  public:
   using Ttl = std::optional<std::chrono::milliseconds>;  // none: it stays
+  // Adds a key to the rehearsal, unless it is there. False: the client has been refused.
+  using LookAt = std::function<bool(const std::string&)>;
 
   // All must outlive it.
-  ScriptKeys(Client& client, Rehearsal& rehearsal, const ScriptCall& call)
-      : client_(client), rehearsal_(rehearsal), call_(call) {}
+  ScriptKeys(Client& client, Rehearsal& rehearsal, const LookAt& look_at, const ScriptCall& call)
+      : client_(client), rehearsal_(rehearsal), look_at_(look_at), call_(call) {}
 
   // Comes before each command on a key.
   paxos::Status Admit(const std::string& name, Right right);
@@ -67,17 +73,25 @@ class ScriptKeys {
   paxos::Status Do(LockRequest request, const std::string& name);
   paxos::Status Create(const std::string& name, const std::string& value, Ttl ttl);
   paxos::Status Overwrite(const std::string& name, const std::string& value, Ttl ttl);
+  [[nodiscard]] std::chrono::milliseconds TtlLeft(const std::string& name) const;
   [[nodiscard]] bool IsBesideItsLock(const std::string& name) const;
+  [[nodiscard]] bool HasFoundTicket(const std::string& name) const;
   [[nodiscard]] bool KeepsOwner(const std::string& name, const std::string& value) const;
-  [[nodiscard]] bool HoldsALockBeside(const std::string& name) const;
+  [[nodiscard]] bool Holds(const std::string& name) const;
+  [[nodiscard]] bool IsCounter(const std::string& name) const;
   [[nodiscard]] const KeyRecord* StoredValueOf(const std::string& name) const;
 
   Client& client_;
   Rehearsal& rehearsal_;
+  const LookAt& look_at_;
   const ScriptCall& call_;
+  std::set<std::string> used_;
+  std::set<std::string> found_;  // they were there before the script
   std::set<std::string> seen_;
   std::set<std::string> freed_;
-  std::set<std::string> set_;                  // taken without NX
+  std::set<std::string> set_;  // taken without NX
+  std::set<std::string> taken_over_;
+  std::set<std::string> written_;              // as locks, in any way but with NX
   bool has_lock_ = false;                      // it has used a key that is held
   bool has_created_ = false;                   // a companion
   std::map<std::string, std::string> proofs_;  // the word by which it has named each holder

@@ -119,9 +119,10 @@ class ScriptRun {
 
 }  // namespace
 
-paxos::Result<std::string> PlayScript(Client& client, Rehearsal& rehearsal, std::string_view text,
+paxos::Result<std::string> PlayScript(Client& client, Rehearsal& rehearsal,
+                                      const ScriptKeys::LookAt& look_at, std::string_view text,
                                       const ScriptCall& call, Work work) {
-  ScriptKeys keys(client, rehearsal, call);
+  ScriptKeys keys(client, rehearsal, look_at, call);
   ScriptRun run(client, keys);
   const DoorContext& context = client.commons.context;
   paxos::Result<std::string> answer =

@@ -367,6 +367,16 @@ TEST_F(EtcdDoorTest, APutWithTheHoldersValueMovesADisputedKey) {
   EXPECT_EQ(gateway_.disputes().CountOf(Door::kEtcd), 0U);
 }
 
+TEST_F(EtcdDoorTest, AHolderThatPutsItsKeyAgainAfterARefusalIsNotRefusedAgain) {
+  Dispute();
+  const std::string lease = Lease(100);
+  ASSERT_TRUE(Succeeds(TakeTxn(lease, "v")));
+  for (const int status : {501, 200}) {
+    EXPECT_EQ(Put("a", "v", lease).status, 200);
+    EXPECT_EQ(Post("kv/deleterange", "{" + KeyField("a") + "}").status, status);
+  }
+}
+
 TEST_F(EtcdDoorTest, ARefusedDeleteOfARangeEndsWithItsLock) {
   Dispute();
   for (const int status : {501, 200}) {

@@ -34,7 +34,8 @@ class FollowerGateway final : public Gateway {
     if (!shown.user.empty() && shown.user != caller.user) return Forbidden();
     return caller;
   }
-  paxos::Status Permit(const Caller& caller, Right right, std::string_view /*prefix*/) override {
+  paxos::Status Permit(const Caller& caller, Right right, std::string_view prefix) override {
+    if (prefix == hidden || (prefix == read_only && right != Right::kRead)) return Forbidden();
     const bool may = !caller.user.empty() && (caller.user != "reader" || right == Right::kRead);
     return may || !has_rules ? paxos::Status::Ok() : Forbidden();
   }
@@ -53,8 +54,10 @@ class FollowerGateway final : public Gateway {
     return table_.Read(caller, std::move(query), std::move(on_read));
   }
   paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) override {
-    if (paxos::Status may = Permit(caller, Right::kRead, ""); !may.ok()) return may;
-    if (stale && std::holds_alternative<DescribeLease>(query)) return StaleResult{{*stale}};
+    const auto* lease = std::get_if<DescribeLease>(&query);
+    const std::string name = lease != nullptr ? lease->name : "";
+    if (paxos::Status may = Permit(caller, Right::kRead, name); !may.ok()) return may;
+    if (stale && lease != nullptr) return StaleResult{{*stale}};
     return table_.Peek(caller, query);
   }
   paxos::Result<KeyPage> PeekKeys(const Caller& caller, const ReadKeys& read) override {
@@ -82,6 +85,8 @@ class FollowerGateway final : public Gateway {
   [[nodiscard]] bool is_cut_off() const override { return table_.is_cut_off(); }
 
   bool has_rules = false;
+  std::optional<std::string> hidden{};  // a name that nobody has rights to
+  std::optional<std::string> read_only{};
   int long_tasks = 0;
   std::optional<LeaseView> stale{};  // what every Peek at a lease shows
   Operation last_call{};

@@ -1,3 +1,4 @@
+#include "lockservice/doors/redis/scripts/redisson.h"
 #include "tests/lockservice/doors/redis/door_fixture.h"
 
 namespace lockservice::doors::redis::locks_test {
@@ -166,6 +167,57 @@ TEST_F(RedisSuccessorTest, EachKindOfRefusalIsReportedAndEndsWithItsLock) {
   }
   EXPECT_EQ(gateway_.disputes().CountOf(Door::kRedis), kWaysWithoutValue.size());
   EXPECT_NE(warnings_.front().find("the disputed lock k "), std::string::npos);
+}
+
+TEST_F(RedisSuccessorTest, ARenewalAfterARefusalEndsTheDisputeForAllButTheLateConnection) {
+  for (const std::string& way : kWaysWithoutValue) {
+    bob_.Ask("SET k b NX PX 1000\r\nSET k b IFEQ b PX 1000");
+    EXPECT_NE(FakeClient(commons_, table_).Ask(way).find("may be late"), std::string::npos) << way;
+    for (int again = 0; again < 3; ++again) {
+      bob_.Ask("SET k b IFEQ b PX 1000");
+      EXPECT_NE(ann_.Ask(way).find("may be late"), std::string::npos) << way;
+    }
+    EXPECT_EQ(FakeClient(commons_, table_).Ask(way).find("-ERR"), std::string::npos) << way;
+    Advance(seconds{2});
+    ann_.Ask("SET k a NX PX 1000");
+    Advance(seconds{2});
+  }
+  EXPECT_GT(ViewOf("k").refusals, kWaysWithoutValue.size());
+  Advance(std::chrono::hours{25});
+  ann_.Ask("SETNX other a");
+  EXPECT_EQ(ViewOf("k").refusals, 0U);
+}
+
+TEST_F(RedisLocksTest, AnEndThatTheHolderHasAskedForMakesNoLockDisputedAndNoConnectionLate) {
+  for (const char* shorten : {"PEXPIRE k 10", "SET k stamp XX PX 10", "SET k v IFEQ v PX 10"}) {
+    for (int turn = 0; turn < 3; ++turn) {
+      EXPECT_EQ((turn % 2 == 0 ? ann_ : bob_).Ask("SET k v NX EX 99"), kOk) << shorten;
+      EXPECT_TRUE(ViewOf("k").lease.value_or(LeaseFacts{}).is_undisputed) << shorten;
+      (turn % 2 == 0 ? bob_ : ann_).Ask(shorten);
+      Advance(seconds{1});
+    }
+  }
+}
+
+TEST_F(RedisLocksTest, AShortenedLockThatIsThenExtendedOrBrokenMakesTheNextOneDisputed) {
+  for (const bool is_broken : {false, true}) {
+    ann_.Ask("DEL k\r\nSET k a NX EX 99\r\nEXPIRE k 5");
+    if (is_broken) table_.Native(Break{"k"});
+    ann_.Ask("EXPIRE k 6");
+    Advance(seconds{9});
+    ann_.Ask("SET k b NX EX 99");
+    EXPECT_EQ(CodeOf(bob_.Ask("DEL k")), "-ERR") << is_broken;
+  }
+}
+
+TEST_F(RedisLocksTest, AWaitInAFairLocksQueueIsNoReasonForADispute) {
+  for (const bool dies : {false, true}) {
+    bob_.Ask("SET k b NX PX 1000");
+    ann_.Ask(CallOf(redisson::FairLock, "1 k 9000 c:1"));
+    dies ? Advance(seconds{2}) : static_cast<void>(bob_.Ask("DEL k"));
+    EXPECT_EQ(ann_.Ask(CallOf(redisson::FairLock, "1 k 9000 c:1")), kNil);
+    EXPECT_EQ(FakeClient(commons_, table_).Ask("DEL k") == kOne, !dies);
+  }
 }
 
 TEST_F(RedisSuccessorTest, TheOperatorCanTurnRefusalsIntoWarnings) {

@@ -47,7 +47,7 @@ TEST_F(RedisLuaTest, AScriptThatStoresOtherDataOrFailsDoesNothing) {
   ExpectRefused(kTake + "redis.pcall('hset', KEYS[1], 'a', 1)", "a hash other than Redisson's");
   ExpectRefused(kTake + "redis.pcall('sadd', KEYS[1], 'a')",
                 "'sadd', but Quorate keeps only locks");
-  ExpectRefused(kTake + "pcall(redis.call, 'get', 'other')", "not among its KEYS");
+  ExpectRefused(kTake + "for i = 1, 64 do pcall(redis.call, 'get', i) end", "at most 64 keys");
   ExpectRefused(kTake + "error('oops')", "oops");
   ExpectRefused("redis.call('set', KEYS[1], 'v', 'EX', 9)", "without looking");
   ExpectRefused("redis.call('get', KEYS[1]) redis.call('set', KEYS[1], 'v')", "without a TTL");
@@ -109,6 +109,24 @@ TEST_F(RedisLuaTest, RunsUnderTheRightsOfItsCaller) {
   gateway_.has_rules = true;
   ann_.Ask("AUTH of-reader");
   ExpectRefused(kTake, "NOPERM");
+}
+
+TEST_F(RedisLuaTest, RunsAgainIfAKeyChangesWhoseNameItHasComputed) {
+  gateway_.before_call = [&] { table_.Native(Acquire{"k:gate"}); };
+  EXPECT_EQ(Eval("if redis.call('exists', KEYS[1] .. ':gate') == 1 then return 0 end " + kTake),
+            kZero);
+  EXPECT_TRUE(IsFree("k"));
+}
+
+TEST_F(RedisLuaTest, NeedsRightsToEachKeyThatItUsesAndToNoOther) {
+  gateway_.hidden = "secret";
+  gateway_.read_only = "shown";
+  for (const char* use : {"'get', 'sec' .. 'ret'", "'incr', 'sh' .. 'own'"}) {
+    const std::string answer = Eval(kTake + "redis.pcall(" + use + ")");
+    EXPECT_TRUE(answer.starts_with("-NO") && answer.find('\n') + 1 == answer.size()) << answer;
+    EXPECT_TRUE(IsFree("k"));
+  }
+  EXPECT_EQ(ann_.AskWords({"EVAL", "return redis.call('exists', 'shown')", "1", "secret"}), kZero);
 }
 
 TEST_F(RedisLuaTest, SearchesForAUuidAsAPattern) {

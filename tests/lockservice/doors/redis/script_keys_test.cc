@@ -1,4 +1,5 @@
 // What scripts keep beside a lock and in it: new values, companions, and Redisson's hash.
+#include "lockservice/objects/leases/upkeep.h"
 #include "tests/lockservice/doors/redis/door_fixture.h"
 
 namespace lockservice::doors::redis::script_keys_test {
@@ -24,6 +25,16 @@ class RedisScriptKeysTest : public DoorFixture {
   [[nodiscard]] Holder HolderOf(const std::string& name) const {
     return ViewOf(name).holder.value_or(Holder{});
   }
+  // 0: the lock is not held with this value.
+  Token Fence(const std::string& value) {
+    const std::string answer = bob_.AskWords({"FENCE", "k", value});
+    return answer.starts_with(':') ? Token{std::stoull(answer.substr(1))} : Token{};
+  }
+  [[nodiscard]] bool IsValid(Token token) const { return HolderOf("k").token == token; }
+  void EndAllLeases() {
+    for (const LeaseId lease : table_.table.LeasesOf({Door::kRedis}))
+      table_.Native(lockservice::detail::CallFor(lockservice::detail::ExpireLease{lease}));
+  }
   [[nodiscard]] std::string ValueOf(const std::string& name) const {
     return std::get<ValueView>(table_.table.Answer(GetValue{name})).bytes;
   }
@@ -40,13 +51,100 @@ TEST_F(RedisScriptKeysTest, TheHolderRewritesItsLockUnderTheSameToken) {
   EXPECT_TRUE(IsFree("k"));
 }
 
-TEST_F(RedisScriptKeysTest, NobodyElseRewritesALockThatHasATtl) {
-  ann_.Ask("SET k anna:k:9000 NX PX 9000");
-  for (const char* me : {"ann", "k", "9000", ""})
-    EXPECT_EQ(CodeOf(Eval("r('get', 'k') r('set', 'k', me, 'px', 9000)", me)), "-ERR") << me;
+TEST_F(RedisScriptKeysTest, FenceGivesANewValueANewTokenOnceAndNoWaiterComesBetween) {
+  bob_.Ask("SET k ann NX PX 9000");
+  table_.Native(Acquire{"k"});
+  const Token first = Fence("ann");
+  EXPECT_EQ(Eval("r('get', 'k') return r('set', 'k', 'bob', 'keepttl')"), kOk);
+  EXPECT_EQ(Fence("ann"), Token{});
+  EXPECT_EQ(bob_.Ask("GET redisson_lock_token:{k}"), kNil);
+  EXPECT_TRUE(IsValid(first));
+  const Token second = Fence("bob");
+  EXPECT_GT(second, first);
+  EXPECT_TRUE(IsValid(second));
+  const std::size_t calls = table_.counted.calls;
+  EXPECT_EQ(Fence("bob"), second);
+  EXPECT_EQ(table_.counted.calls, calls);
+  EXPECT_EQ(Eval("return 0 + r('pttl', 'k')"), ":9000\r\n");
+}
+
+TEST_F(RedisScriptKeysTest, NoFormOfFenceGivesTheTokenOfAnEarlierValue) {
+  const std::string rewrite = "r('get', 'k') r('set', 'k', me .. '+', 'keepttl') ";
+  bob_.Ask("SET k ann NX PX 9000");
+  EXPECT_EQ(CodeOf(Eval(rewrite + "return r('fence', 'k', 'ann+')")), "-ERR");
+  Eval(rewrite);
+  EXPECT_EQ(Eval("return r('fence', 'k', 'ann+')"), ":2\r\n");
+  Eval(rewrite, "ann+");
+  EXPECT_TRUE(bob_.Ask("MULTI\r\nFENCE k ann++\r\nEXEC").ends_with("*1\r\n:3\r\n"));
+  Eval(rewrite, "ann++");
+  table_.Native(Break{"k"});
+  EXPECT_EQ(Fence("ann+++"), Token{});
+}
+
+TEST_F(RedisScriptKeysTest, EachKeyOfAGrantGetsItsOwnNewToken) {
+  ann_.Ask("EVALSHA e5a322e2634ef59a516e8ea150cb085afafee684 2 k c ann 9000");
+  const Token shared = Fence("ann");
+  Eval("r('get', 'k') r('set', 'k', 'bob', 'keepttl')");
+  EXPECT_GT(Fence("bob"), shared);
+  EXPECT_EQ(bob_.Ask("FENCE c ann"), kOne);
+}
+
+TEST_F(RedisScriptKeysTest, NewMetadataGetsANewTokenToo) {
+  const std::string obtain = "EVALSHA eb0c00d98f6f33b4262419a509002884540f30be 1 k ";
+  ann_.Ask(obtain + "ab-old 2 1000");
+  const Token first = Fence("ab-old");
+  ann_.Ask(obtain + "ab-new 2 1000");
+  EXPECT_GT(Fence("ab-new"), first);
+}
+
+TEST_F(RedisScriptKeysTest, AWriteThatIsNotTheHoldersIsATakeoverIfTheUserIsTheSame) {
+  for (const char* me : {"ann", "k", "9000", ""}) {
+    ann_.Ask("DEL k\r\nSET k anna:k:9000 NX PX 9000");
+    const Token token = HolderOf("k").token;
+    EXPECT_EQ(Eval("r('get', 'k') return r('set', 'k', me .. '!', 'px', 9000)", me), kOk) << me;
+    EXPECT_GT(HolderOf("k").token, token) << me;
+  }
   ann_.Ask("AUTH of-eve");
-  EXPECT_EQ(CodeOf(Eval("r('get', 'k') r('set', 'k', me, 'keepttl')", "anna")), "-ERR");
-  EXPECT_EQ(HolderOf("k").note, "anna:k:9000");
+  EXPECT_EQ(CodeOf(Eval("r('get', 'k') r('set', 'k', 'eve', 'keepttl')", "!")), "-ERR");
+  EXPECT_EQ(HolderOf("k").note, "!");
+}
+
+TEST_F(RedisScriptKeysTest, BreaksWaitersAndDisputesBindATakeover) {
+  const std::string steal = "r('get', 'k') return r('set', 'k', me, 'px', 9000)";
+  bob_.Ask("SET k dies NX PX 10");
+  Advance(1s);
+  bob_.Ask("SET k bob NX PX 9000");
+  EXPECT_NE(Eval(steal).find("may be late"), std::string::npos);
+  bob_.Ask("DEL k\r\nSET k bob NX PX 9000");
+  table_.Native(Break{"k"});
+  EXPECT_EQ(CodeOf(Eval(steal)), "-ERR");
+  bob_.Ask("DEL k\r\nSET k bob NX PX 9000");
+  table_.Native(Acquire{"k"});
+  EXPECT_EQ(CodeOf(Eval(steal)), "-ERR");
+  EXPECT_EQ(HolderOf("k").note, "bob");
+}
+
+TEST_F(RedisScriptKeysTest, ASideKeyThatHasOnceExpiredKeepsNoHolderOut) {
+  const std::string note = "r('get', 'c') r('set', 'c', me, 'ex', 99) ";
+  for (const std::string& take : {kTake + note, "r('exists', 'k') " + note + kTake}) {
+    Advance(200s);
+    Eval(take);
+    Advance(200s);
+    for (const char* me : {"first", "second"}) {
+      const std::string script = "local r, me = redis.call, ARGV[1] " + take + "return 1";
+      EXPECT_EQ(FakeClient(commons_, table_).AskWords({"EVAL", script, "0", me}), kOne) << take;
+      bob_.AskWords({"DELIFEQ", "k", me});
+    }
+  }
+}
+
+TEST_F(RedisScriptKeysTest, AKeyThatIsNamedAfterItsValueShowsTheHolderOfADisputedLock) {
+  const std::string release = "return r('del', 'ticket:' .. me) == 1 and r('del', 'k')";
+  bob_.Ask("SETNX ticket:late-holder 1\r\nSET k late-holder NX PX 10");
+  Advance(1s);
+  bob_.Ask("SET k next-holder NX PX 9000\r\nSETNX ticket:next-holder 1");
+  EXPECT_NE(Eval(release, "late-holder").find("may be late"), std::string::npos);
+  EXPECT_EQ(Eval(release, "next-holder"), kOne);
 }
 
 TEST_F(RedisScriptKeysTest, ATakeoverGetsANewToken) {
@@ -63,23 +161,25 @@ TEST_F(RedisScriptKeysTest, ATakeoverGetsANewToken) {
 
 TEST_F(RedisScriptKeysTest, NoSharedWordGivesARivalTheHoldersToken) {
   Eval(kCount, "write:ann");
-  const Token token = HolderOf("k").token;
-  EXPECT_EQ(CodeOf(Eval("r('get', 'c') r('set', 'k', 'bob', 'px', 9000)", "1")), "-ERR");
+  const Token token = Fence("write:ann");
   const std::string preempt =
       "redis.call('get', 'k') return redis.call('set', 'k', ARGV[1] .. ':' .. ARGV[2], 'keepttl')";
   EXPECT_EQ(bob_.AskWords({"EVAL", preempt, "1", "k", "write", "bob"}), kOk);
-  EXPECT_GT(HolderOf("k").token, token);
+  EXPECT_GT(Fence("write:bob"), token);
   EXPECT_EQ(Eval("return 0 + r('pttl', 'k')"), ":9000\r\n");
+  const Token second = HolderOf("k").token;
+  Eval("r('get', 'c') r('set', 'k', 'cleo', 'px', 9000)", "1");
+  EXPECT_GT(HolderOf("k").token, second);
 }
 
-TEST_F(RedisScriptKeysTest, ANewProcessIdGetsANewTokenUnlikeANewCountOrTime) {
+TEST_F(RedisScriptKeysTest, ANewProcessIdCountOrTimeGetsANewToken) {
   const std::string rewrite =
       "redis.call('get', 'k') return redis.call('set', 'k', ARGV[1] .. ':' .. ARGV[2], 'keepttl')";
   ann_.Ask("SET k 4711:web NX PX 9000");
   for (const std::string number : {"4712", "2", "1800000000"}) {
     const Token token = HolderOf("k").token;
     EXPECT_EQ(bob_.AskWords({"EVAL", rewrite, "1", "k", number, "web"}), kOk);
-    EXPECT_EQ(HolderOf("k").token > token, number == "4712") << number;
+    EXPECT_GT(Fence(number + ":web"), token) << number;
   }
 }
 
@@ -87,12 +187,63 @@ TEST_F(RedisScriptKeysTest, ACounterCannotStandInForALock) {
   EXPECT_EQ(CodeOf(Eval("return r('exists', 'c') == 0 and r('incr', 'k') == 1")), "-ERR");
 }
 
-TEST_F(RedisScriptKeysTest, ACounterThatIsALockPassesToTheNextHolder) {
+TEST_F(RedisScriptKeysTest, NoFormOfCounterEndsWithItsClientOrABreak) {
+  for (const std::string count :
+       {"r('incr', 'c') r('expire', 'c', 999)",
+        "r('set', 'c', (r('get', 'c') or 0) + 1, 'ex', 999)",
+        "r('set', 'c', 0, 'nx', 'ex', 999) r('incr', 'c')", "r('setnx', 'c', 0) r('incr', 'c')"}) {
+    for (const std::string number : {"1", "2", "3"}) {
+      Eval(kTake + count, "holder" + number);
+      table_.Native(Break{.name = "c", .at_once = true});
+      EndAllLeases();
+      EXPECT_EQ(ValueOf("c"), number) << count;
+    }
+    EXPECT_EQ(bob_.Ask("DEL k c"), kOne);
+  }
+}
+
+TEST_F(RedisScriptKeysTest, ACounterThatIsALockPassesToTheNextHolderAsACompanion) {
+  bob_.Ask("SET c 41 NX EX 999");
+  Eval(kTake + "r('set', 'c', (r('get', 'c') or 0) + 1, 'keepttl')");
+  EXPECT_TRUE(IsFree("c"));
+  EXPECT_EQ(ValueOf("c"), "42");
+  Advance(1100s);
+  EXPECT_EQ(ValueOf("c"), "");
+}
+
+TEST_F(RedisScriptKeysTest, ALockMayHaveANumberAsItsValue) {
+  const std::string side = "r('set', 'c', 'x', 'nx', 'px', 9) r('get', 'k') ";
+  for (const std::string& take :
+       {side + "r('set', 'k', me, 'px', 9000)", side + "r('set', 'k', 7, 'nx', 'px', 9000)",
+        std::string("r('mget', 'k', 'c') r('psetex', 'k', 99, 7) r('psetex', 'c', 99, 7)")}) {
+    Eval(take, "4711");
+    EXPECT_FALSE(IsFree("k")) << take;
+    ann_.Ask("DEL k c");
+  }
+}
+
+TEST_F(RedisScriptKeysTest, ACounterDoesNotBeginAnewBesideTheValueThatAnOperatorHasSet) {
+  table_.Native(Transact{.writes = {PutValue{"c", "5000"}}});
   const std::string count = kTake + "r('set', 'c', (r('get', 'c') or 0) + 1, 'ex', 999)";
+  EXPECT_NE(Eval(count).find("INCRBY"), std::string::npos);
+  EXPECT_EQ(Eval("return r('incrby', 'c', 0)"), ":5000\r\n");
   Eval(count);
+  EXPECT_EQ(ValueOf("c"), "5001");
+}
+
+TEST_F(RedisScriptKeysTest, OnlyTheRedisDoorDeletesACounter) {
+  Eval(kCount);
+  table_.Native(Transact{.writes = {DeleteValue{"c"}}});
+  table_.Native(Transact{.writes = {PutValue{"c", "1", true}}});
+  table_.Native(LeaseCall{{Door::kEtcd}, EditKeys{.steps = {DeleteKeys{KeySpan::OfPrefix("c")}}}});
+  table_.Native(LeaseCall{{Door::kEtcd}, OpenLease{1s}});
+  const PutKey leased{.name = "c", .lease = table_.table.LeasesOf({Door::kEtcd}).at(0)};
+  table_.Native(LeaseCall{{Door::kEtcd}, EditKeys{.steps = {leased}}});
   Advance(10s);
-  Eval(count, "bob");
-  EXPECT_EQ(HolderOf("c").note, "2");
+  EXPECT_EQ(Eval(kCount), ":2\r\n");
+  EXPECT_EQ(bob_.Ask("SET c 70"), kOk);
+  EXPECT_EQ(ValueOf("c"), "70");
+  EXPECT_EQ(bob_.Ask("DEL c"), kOne);
 }
 
 TEST_F(RedisScriptKeysTest, ACompanionsTtlHoldsUpNeitherARenewalInAFullTableNorARestore) {
@@ -131,7 +282,10 @@ TEST_F(RedisScriptKeysTest, RunsAgainIfAValueChangesBeforeItsCommit) {
 
 TEST_F(RedisScriptKeysTest, RunsAgainIfACompanionGoesBeforeItsCommit) {
   Eval(kCount);
-  gateway_.before_call = [&] { table_.Native(Transact{.writes = {DeleteValue{"c"}}}); };
+  gateway_.before_call = [&] {
+    table_.Native(Transact{.writes = {PutValue{"c", ""}}});
+    table_.Native(Transact{.writes = {DeleteValue{"c"}}});
+  };
   EXPECT_EQ(Eval("r('get', 'k') return r('incr', 'c')"), kOne);
 }
 
@@ -167,7 +321,6 @@ TEST_F(RedisScriptKeysTest, AKeyThatWasReadIsALockOnlyWithATtl) {
   EXPECT_EQ(ValueOf("c"), "1");
   bob_.Ask("DEL k c");
   Eval(kTake + "r('get', 'c') r('set', 'c', 1, 'px', 9000)");
-  EXPECT_EQ(CodeOf(Eval("r('get', 'k') return r('incr', 'c')", "bob")), "-ERR");
   EXPECT_EQ(Eval("r('get', 'k') return r('incr', 'c')"), ":2\r\n");
   EXPECT_EQ(HolderOf("c").note, "2");
 }

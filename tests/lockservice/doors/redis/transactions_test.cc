@@ -116,6 +116,19 @@ TEST_F(RedisMultiTest, GetSetReplacesOnlyALockWithoutATtlOrAWaiter) {
   EXPECT_EQ(ann_.Ask("MGET k timed free"), "*3\r\n$1\r\nw\r\n$1\r\nv\r\n$-1\r\n");
 }
 
+TEST_F(RedisMultiTest, APlainSetReplacesItsUsersLockWithoutATtlAsGetSetDoes) {
+  ann_.Ask("SETNX k 1000");
+  EXPECT_EQ(bob_.Ask("SET k 2000\r\nFENCE k 2000"), "+OK\r\n:2\r\n");
+  EXPECT_EQ(Exec(ann_, "SET k 3000 KEEPTTL\r\nGET k"), "*2\r\n+OK\r\n$4\r\n3000\r\n");
+  EXPECT_EQ(CodeOf(bob_.Ask("AUTH of-bob\r\nSET k 4000").substr(5)), "-ERR");
+  EXPECT_EQ(ann_.Ask("SETEX k 9 5000\r\nTTL k"), "+OK\r\n:8\r\n");
+  EXPECT_EQ(CodeOf(ann_.Ask("SET k 6000")), "-ERR");
+  ann_.Ask("SETNX awaited 1000");
+  table_.Native(Acquire{"awaited"});
+  EXPECT_EQ(CodeOf(ann_.Ask("SET awaited 2000")), "-ERR");
+  EXPECT_EQ(ViewOf("awaited").holder.value_or(Holder{}).note, "1000");
+}
+
 TEST_F(RedisMultiTest, DatesCountFromTheServersTimeOfDay) {
   const std::string soon = std::to_string(ManualPlatform::kDate + 9);
   EXPECT_EQ(ann_.Ask("SET k v NX EXAT " + soon + "\r\nTTL k"), "+OK\r\n:8\r\n");
