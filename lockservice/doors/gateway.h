@@ -119,8 +119,6 @@ class Gateway {
   // In the callback of such a grant: when its lateness was judged. The process may have been
   // stopped since then.
   [[nodiscard]] virtual paxos::Instant judged_at() const { return paxos::kNever; }
-  // Likewise: when the call that began its TTL was first sent.
-  [[nodiscard]] virtual paxos::Instant sent_at() const { return judged_at(); }
   // By how much the clock may be off in all, since a kernel counts a suspend only roughly. A
   // span that a client is told to trust must leave out what this has grown meanwhile.
   [[nodiscard]] virtual paxos::Duration clock_excess() const { return {}; }

@@ -481,7 +481,6 @@ void ClusterGateway::OnTake(std::uint64_t id, Asked& asked, paxos::Result<Operat
 
   const paxos::Instant now = platform_.Now();
   judged_at_ = now;
-  sent_at_ = asked.sent;
   const bool is_fresh = *taking.ttl == kEndless || (leased->ttl == *taking.ttl &&
                                                     now - asked.sent <= LatenessMax(*taking.ttl));
   if (is_fresh || !asked.on_reply) return Finish(id, OperationReply(*std::move(taking.granted)));

@@ -46,7 +46,6 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   Pending Call(const Caller& caller, Operation operation, std::optional<paxos::Duration> wait_max,
                OnReply on_reply) override;
   [[nodiscard]] paxos::Instant judged_at() const override { return judged_at_; }
-  [[nodiscard]] paxos::Instant sent_at() const override { return sent_at_; }
   [[nodiscard]] paxos::Duration clock_excess() const override { return clock_excess_; }
   Pending Read(const Caller& caller, Query query, OnRead on_read) override;
   paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) override;
@@ -161,7 +160,6 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   Revision spread_{};            // the newest change of a key that followers were told of
   std::uint64_t spreading_ = 0;  // the read that tells them
   paxos::Instant judged_at_{};
-  paxos::Instant sent_at_{};
   paxos::Duration clock_excess_{};
   bool is_calling_back_ = false;
   bool wants_turn_ = false;  // a lane was given something, perhaps after its turn

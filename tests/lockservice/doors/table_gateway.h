@@ -58,7 +58,6 @@ class TableGateway final : public Gateway, public Overview {
   std::vector<Member> members{};
   paxos::MembersStatus listed{};
   paxos::Instant judged = paxos::kNever;
-  paxos::Duration judged_later{};  // with each call
   bool cut_off = false;
   DoorCounts counted{};  // only calls and reads are counted
   int yields = 0;
@@ -77,7 +76,6 @@ class TableGateway final : public Gateway, public Overview {
   Pending Call(const Caller& caller, Operation operation, std::optional<paxos::Duration> wait_max,
                OnReply on_reply) override {
     ++counted.calls;
-    judged += judged_later;
     const std::uint64_t id = ++last_id_;
     auto* call = std::get_if<LeaseCall>(&operation);
     if (call != nullptr) call->tenant = TenantOf(caller, *call);
@@ -94,7 +92,6 @@ class TableGateway final : public Gateway, public Overview {
     return {*this, id};
   }
   [[nodiscard]] paxos::Instant judged_at() const override { return judged; }
-  [[nodiscard]] paxos::Instant sent_at() const override { return judged - judged_later; }
   Pending Read(const Caller& caller, Query query, OnRead on_read) override {
     ++counted.reads;
     const std::uint64_t id = ++last_id_;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "lockservice/doors/redis/locks/outcome.h"
 #include "lockservice/objects/leases/expiry_marks.h"
 
 namespace lockservice::doors::redis {
@@ -40,21 +39,36 @@ void ForgetUnlessLate(Gateway& gateway, const Caller& caller, const std::string&
 
 // If the client is the late one, the holder is another client, which may come late too. But a
 // late client deletes only once, so a connection that insists may well be the holder's.
-bool ReportDisputes(const DoorContext& context, const OwnGrants& grants,
-                    const std::vector<std::string>& disputed) {
-  Disputes& disputes = context.gateway.disputes();
-  for (const std::string& name : disputed) disputes.Report(context, Door::kRedis, name);
-  if (disputed.empty() || !disputes.refuses()) return false;
-  const auto taken = std::ranges::find_if(
-      disputed, [&grants](const std::string& name) { return grants.Find(name) != nullptr; });
-  return taken == disputed.end() || grants.Find(*taken)->came_late_at ||
-         !disputes.MayTakeForLate(*taken, grants.Find(*taken)->lease);
-}
-
-// [U1] A lease that knows its last renewal proves that all servers know the call.
-void AddContest(const Caller& caller, const LeaseView& lock, std::vector<LeaseAction>& calls) {
-  if (IsOfTenant(lock, caller) && lock.lease->renewed != paxos::CommandIndex{})
-    calls.emplace_back(ContestLease{{lock.lease->id}});
+std::vector<LeaseAction> ReportDisputes(Client& client, const Rehearsal& rehearsal,
+                                        const std::vector<LockRequest>& requests) {
+  Disputes& disputes = client.gateway().disputes();
+  const std::vector<std::string>& disputed = rehearsal.disputed();
+  bool may_be_holder = disputes.refuses();
+  for (const std::string& name : disputed) {
+    disputes.Report(client.commons.context, Door::kRedis, name);
+    const OwnGrants::Grant* lost = client.grants.Find(name);
+    if (may_be_holder && lost != nullptr && !lost->came_late_at)
+      may_be_holder = !disputes.MayTakeForLate(name, lost->lease);
+    if (requests.empty() || std::ranges::any_of(requests, &LockRequest::frees))
+      client.grants.NoteLate(name, rehearsal.ViewOf(name).lease.value_or(LeaseFacts{}).id);
+  }
+  // A refused script frees none of its locks, and a refused command none of those that it names.
+  std::set<std::string> left = requests.empty() ? rehearsal.touched() : std::set<std::string>{};
+  for (const LockRequest& request : requests) {
+    if (request.verb != Verb::kLook &&
+        std::ranges::find_first_of(request.names, disputed) != request.names.end())
+      left.insert(request.names.begin(), request.names.end());
+  }
+  std::vector<LeaseAction> contests;
+  for (const std::string& name : left) {
+    const auto peeked = client.gateway().Peek(client.steps.caller(), DescribeLease{name});
+    const LeaseView lock = peeked.has_value() ? std::get<LeaseView>(peeked->reply) : LeaseView{};
+    // [U1] A lease that knows its last renewal proves that all servers know the call.
+    if (may_be_holder && IsOfTenant(lock, client.steps.caller()) &&
+        lock.lease->renewed != paxos::CommandIndex{})
+      contests.emplace_back(ContestLease{{lock.lease->id}});
+  }
+  return contests;
 }
 
 }  // namespace lockservice::doors::redis

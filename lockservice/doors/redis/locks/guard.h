@@ -5,8 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "lockservice/doors/door.h"
-#include "lockservice/doors/redis/locks/own_grants.h"
+#include "lockservice/doors/redis/locks/rehearsal.h"
 
 namespace lockservice::doors::redis {
 
@@ -15,12 +14,9 @@ namespace lockservice::doors::redis {
 void ForgetUnlessLate(Gateway& gateway, const Caller& caller, const std::string& name,
                       const LeaseView& lock, OwnGrants& grants);
 
-// Reports a request that has met these `disputed` locks. True: it is refused and may be the
-// holder's, so the caller must contest the locks that are left to expire.
-bool ReportDisputes(const DoorContext& context, const OwnGrants& grants,
-                    const std::vector<std::string>& disputed);
-
-// Adds the call that contests a lock, if the caller may make it.
-void AddContest(const Caller& caller, const LeaseView& lock, std::vector<LeaseAction>& calls);
+// Reports the disputes that `requests` have met, or a script if there are none. Gives the calls
+// that record a refusal.
+std::vector<LeaseAction> ReportDisputes(Client& client, const Rehearsal& rehearsal,
+                                        const std::vector<LockRequest>& requests);
 
 }  // namespace lockservice::doors::redis

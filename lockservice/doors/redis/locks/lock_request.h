@@ -27,7 +27,7 @@ struct Scope {
 
 enum class Verb : std::uint8_t {
   kTry,        // takes all keys, if all are free
-  kTryEach,    // the same with a value for each key: one grant after the other, undone on a no
+  kTryEach,    // the same with a value, and so a grant, for each key
   kKeep,       // gives all keys a new TTL (time to live) or none, if the client holds all
   kTryOrKeep,  // whichever of the two is possible
   kFree,       // frees those that the client holds
@@ -99,10 +99,10 @@ struct LockRequest {
   [[nodiscard]] bool is_plain_set() const {
     return verb == Verb::kKeep && wording == Wording::kOkOrNoCache;
   }
-  // Its answer shows values that must be of one moment, with each other or with its effect.
+  // Its values and effects must be of one moment.
   [[nodiscard]] bool needs_one_state() const {
     const bool shows_value = wording == Wording::kValue || wording == Wording::kValueIfDone;
-    return wording == Wording::kValues || verb == Verb::kReplace ||
+    return wording == Wording::kValues || verb == Verb::kReplace || verb == Verb::kTryEach ||
            (shows_value && verb != Verb::kLook);
   }
 };

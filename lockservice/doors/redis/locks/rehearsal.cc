@@ -14,7 +14,7 @@ constexpr LeaseId kLeaseOfCompanions{1};  // no lease has it, since a session co
 }  // namespace
 
 void Rehearsal::Add(const std::string& name, Lock lock) {
-  if (const OwnGrants::Grant* own = own_.Find(name)) grants_.Add(name, "", own->lease);
+  if (const OwnGrants::Grant* own = client_.grants.Find(name)) grants_.Add(name, "", own->lease);
   locks_.emplace(name, std::move(lock));
 }
 
@@ -65,13 +65,13 @@ LockOutcome Rehearsal::Decide(const LockRequest& request) {
   const auto planner_with = [&](DelRule rule) {
     return Planner{request, outcome, caller_, grants_, rule, true};
   };
-  const DelRule rule = is_compared ? DelRule::kAny : del_rule_;
+  const DelRule rule = is_compared ? DelRule::kAny : client_.commons.options.del_rule;
   const std::vector<std::string> disputed = planner_with(rule).Disputed();
   if (request.verb != Verb::kLook && !request.takes())
     touched_.insert(request.names.begin(), request.names.end());
   disputed_.insert(disputed_.end(), disputed.begin(), disputed.end());
-  const Planner planner =
-      planner_with(lets_disputes_pass_ && !disputed.empty() ? DelRule::kAny : rule);
+  const bool passes = !disputed.empty() && !client_.gateway().disputes().refuses();
+  const Planner planner = planner_with(passes ? DelRule::kAny : rule);
   if (const std::optional<std::string> why = planner.WhyRefused()) return {Wrong(*why)};
   if (paxos::Status possible = planner.CheckLevel(); !possible.ok()) return {std::move(possible)};
   std::vector<LeaseAction> calls;

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "lockservice/doors/redis/client.h"
 #include "lockservice/doors/redis/locks/planner.h"
 #include "lockservice/objects/leases/script_commit.h"
 
@@ -33,10 +34,9 @@ class Rehearsal {
     Form form = Form::kPlain;
   };
 
-  // `caller` and `own` must outlive it.
-  Rehearsal(const Caller& caller, DelRule del_rule, const OwnGrants& own, paxos::LogTime now)
-      : caller_(caller), del_rule_(del_rule), own_(own), now_(now) {
-    grants_.OnHangUp(own.horizon());
+  // `client` must be admitted, and outlive it.
+  Rehearsal(const Client& client, paxos::LogTime now) : client_(client), now_(now) {
+    grants_.OnHangUp(client.grants.horizon());
   }
 
   void Add(const std::string& name, Lock lock);
@@ -63,9 +63,7 @@ class Rehearsal {
   // The key must be free, or a companion.
   void Put(lockservice::detail::CompanionWrite write);
 
-  // The requests go on as if no lock were disputed, but disputed() still lists those that are.
-  void LetDisputesPass() { lets_disputes_pass_ = true; }
-  // As Planner::Disputed, for all requests so far.
+  // As Planner::Disputed, for all requests so far, also if the operator lets them pass.
   [[nodiscard]] const std::vector<std::string>& disputed() const { return disputed_; }
   // The locks that they have tried to free or to give another TTL.
   [[nodiscard]] const std::set<std::string>& touched() const { return touched_; }
@@ -81,16 +79,14 @@ class Rehearsal {
   // Null: the lease was there before.
   OpenLease* OpeningOf(LeaseId lease);
 
-  const Caller& caller_;
-  const DelRule del_rule_;
-  const OwnGrants& own_;
+  const Client& client_;
+  const Caller& caller_ = client_.steps.caller();
   const paxos::LogTime now_;
-  OwnGrants grants_;  // those of `own_` on its locks, and the new ones
+  OwnGrants grants_;  // those of the client on its locks, and the new ones
   std::map<std::string, Lock> locks_;
   std::vector<ActTogether::Step> steps_;
   std::map<std::string, lockservice::detail::NewNote> notes_;
   std::map<std::string, lockservice::detail::CompanionWrite> companions_;
-  bool lets_disputes_pass_ = false;
   std::vector<std::string> disputed_;
   std::set<std::string> touched_;
   std::set<std::string> tokens_due_;

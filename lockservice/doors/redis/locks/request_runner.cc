@@ -16,17 +16,17 @@ paxos::Status RequestRunner::Start(const Caller& caller, LockRequest&& request) 
   outcome_.views.clear();
   outcome_.views.resize(request_.names.size());
   has_read_ = false;
-  del_rule_ = options_.del_rule;
   has_tried_ = false;
   calls_.clear();
-  taken_.clear();
-  verdict_.reset();
 
   paxos::Status fit;
   if (request_.verb != Verb::kLook && !planner().PlanFromOwnGrant(calls_)) {
     fit = Peek();
     if (fit.ok()) Plan();
-    if (fit.ok() && (calls_.empty() || request_.verb == Verb::kTryEach)) fit = Permit();
+    // Without this, a client that may only read would be told "busy" for ever.
+    for (const std::string& name : request_.names) {
+      if (fit.ok() && calls_.empty()) fit = gateway_.Permit(caller, Right::kTake, name);
+    }
   }
   if (!fit.ok()) {
     caller_ = nullptr;
@@ -59,14 +59,6 @@ paxos::Status RequestRunner::Peek() {
   return paxos::Status::Ok();
 }
 
-// Without this, a client that may only read would be told "busy" for ever.
-paxos::Status RequestRunner::Permit() {
-  for (const std::string& name : request_.names) {
-    if (paxos::Status may = gateway_.Permit(*caller_, Right::kTake, name); !may.ok()) return may;
-  }
-  return paxos::Status::Ok();
-}
-
 void RequestRunner::Read() {
   has_read_ = true;
   outcome_.log_time = {};
@@ -89,13 +81,13 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
   outcome_.log_time = std::max(outcome_.log_time, result->log_time);
   outcome_.index = std::max(outcome_.index, result->index);
   if (--reads_left_ > 0) return;
-  outcome_.needs_rehearsal =
-      outcome_.freed == 0 && std::ranges::any_of(outcome_.views, [this](const LeaseView& lock) {
-        return ShowsCompanion(lock) || Overwrites(request_, lock, *caller_) ||
-               AwaitsToken(request_, lock, *caller_);
-      });
+  outcome_.needs_rehearsal = NeedsRehearsal() && outcome_.freed == 0;
   if (outcome_.needs_rehearsal) return Finish();
-  if (const std::optional<std::string> why = Judge()) return FinishAfterCalls(Wrong(*why));
+  if (const std::optional<std::string> why = planner().WhyRefused()) {
+    const std::string what = request_.evidence == Evidence::kEither ? "SET" : "DEL or EXPIRE";
+    options_.context.warn("a Redis client's " + what + " was refused: " + *why);
+    return Finish(Wrong(*why));  // lock libraries swallow the error
+  }
   if (paxos::Status possible = planner().CheckLevel(); !possible.ok())
     return Finish(std::move(possible));
   Plan();
@@ -104,30 +96,21 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
   calls_.empty() ? Finish() : CallNext();
 }
 
-// Says why the request is refused, and then plans the calls that record the refusal.
-std::optional<std::string> RequestRunner::Judge() {
-  if (request_.evidence == Evidence::kValue) return std::nullopt;
-  for (std::size_t each = 0; each < request_.names.size(); ++each)
-    ForgetUnlessLate(gateway_, *caller_, request_.names[each], outcome_.views[each], grants_);
-  const std::vector<std::string> disputed = planner().Disputed();
-  if (ReportDisputes(options_.context, grants_, disputed)) {
-    for (const LeaseView& view : outcome_.views) AddContest(*caller_, view, calls_);
+bool RequestRunner::NeedsRehearsal() {
+  for (std::size_t place = 0; place < request_.names.size(); ++place) {
+    const LeaseView& lock = outcome_.views[place];
+    if (ShowsCompanion(lock) || Overwrites(request_, lock, *caller_) ||
+        AwaitsToken(request_, lock, *caller_))
+      return true;
+    if (request_.evidence == Evidence::kValue) continue;
+    ForgetUnlessLate(gateway_, *caller_, request_.names[place], lock, grants_);
+    if (request_.frees() && lock.is_free) grants_.Remove(request_.names[place]);
   }
-  if (!disputed.empty() && !gateway_.disputes().refuses()) del_rule_ = DelRule::kAny;
-  for (std::size_t each = 0; each < request_.names.size() && request_.frees(); ++each) {
-    if (!planner().IsOwnGrant(each))
-      grants_.NoteLate(request_.names[each], outcome_.views[each].lease.value_or(LeaseFacts{}).id);
-  }
-  std::optional<std::string> why = planner().WhyRefused();
-  if (why && disputed.empty()) {  // lock libraries swallow the error
-    const std::string what = request_.evidence == Evidence::kEither ? "SET" : "DEL or EXPIRE";
-    options_.context.warn("a Redis client's " + what + " was refused: " + *why);
-  }
-  return why;
+  return !planner().Disputed().empty();
 }
 
 Planner RequestRunner::planner() const {
-  return {request_, outcome_, *caller_, grants_, del_rule_, has_read_};
+  return {request_, outcome_, *caller_, grants_, options_.del_rule, has_read_};
 }
 
 void RequestRunner::Plan() {
@@ -157,12 +140,6 @@ void RequestRunner::CallNext() {
 
 void RequestRunner::OnReply(const paxos::Result<OperationReply>& reply) {
   shortening_.reset();
-  if (verdict_) {
-    if (reply.has_value()) return FinishAfterCalls(*verdict_);
-    if (taken_.empty()) return Finish(*verdict_);
-    return Finish({paxos::ErrorCode::kTimeout, "some keys may stay taken; the outcome is unknown"});
-  }
-  if (request_.verb == Verb::kTryEach) return OnReplyForOneKey(reply);
   if (!reply.has_value()) return Finish(reply.error());
   freed_last_ = {};
   if (!request_.frees()) outcome_.is_done = false;  // the last call decides
@@ -170,38 +147,6 @@ void RequestRunner::OnReply(const paxos::Result<OperationReply>& reply) {
   if (!calls_.empty()) return CallNext();
   const bool is_final = outcome_.is_done || has_read_ || request_.verb == Verb::kTry;
   is_final ? Finish() : Read();
-}
-
-void RequestRunner::OnReplyForOneKey(const paxos::Result<OperationReply>& reply) {
-  const std::size_t place = taken_.size();
-  const auto* leased = reply.has_value() ? std::get_if<Leased>(&*reply) : nullptr;
-  if (leased == nullptr) {
-    outcome_.views[place].is_free = false;
-    return GiveBack(reply.has_value() ? paxos::Status::Ok() : reply.error());
-  }
-  taken_.push_back(leased->lease);
-  // The gateway keeps each grant fresh, but the first one ages while the others are taken.
-  if (place == 0) first_taken_at_ = gateway_.sent_at();
-  if (request_.ttl != kEndless &&
-      gateway_.judged_at() - first_taken_at_ > LatenessMax(request_.ttl))
-    return GiveBack({paxos::ErrorCode::kOverloaded,
-                     "taking the keys took more than a tenth of their TTL, so none is held; try "
-                     "again with a longer TTL or fewer keys"});
-  grants_.Add(request_.names[place], request_.values[place], leased->lease);
-  outcome_.is_done = calls_.empty();
-  calls_.empty() ? Finish() : CallNext();
-}
-
-void RequestRunner::GiveBack(paxos::Status failure) {
-  calls_.clear();
-  for (const LeaseId lease : taken_) calls_.emplace_back(CloseLease{lease});
-  FinishAfterCalls(std::move(failure));
-}
-
-void RequestRunner::FinishAfterCalls(paxos::Status failure) {
-  if (calls_.empty()) return Finish(std::move(failure));
-  verdict_ = std::move(failure);
-  CallNext();
 }
 
 void RequestRunner::Note(const Leased& leased) {

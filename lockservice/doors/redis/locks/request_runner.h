@@ -10,7 +10,8 @@
 //     would fail --> no
 //
 // The guess comes from the connection's own grants, or from this server's state. It may be wrong:
-// every yes is the answer of a call, and every no that of a call or of a linearizable read.
+// every yes is the answer of a call, and every no that of a call or of a linearizable read. What
+// takes more than such calls, as a disputed lock does, is left to a transaction.
 #pragma once
 
 #include <cstddef>
@@ -48,10 +49,9 @@ class RequestRunner {
 
  private:
   paxos::Status Peek();
-  [[nodiscard]] paxos::Status Permit();
   void Read();
   void OnRead(std::size_t place, paxos::Result<ReadResult> result);
-  std::optional<std::string> Judge();
+  bool NeedsRehearsal();
 
   [[nodiscard]] Planner planner() const;
   void Plan();
@@ -59,9 +59,6 @@ class RequestRunner {
   Operation TakeNextCall();
   void CallNext();
   void OnReply(const paxos::Result<OperationReply>& reply);
-  void OnReplyForOneKey(const paxos::Result<OperationReply>& reply);
-  void GiveBack(paxos::Status failure);
-  void FinishAfterCalls(paxos::Status failure);
   void Note(const Leased& leased);
   void Finish(paxos::Status failure = {});
 
@@ -73,15 +70,11 @@ class RequestRunner {
   const Caller* caller_ = nullptr;  // null: there is no request
   LockRequest request_;
   LockOutcome outcome_;
-  DelRule del_rule_ = DelRule::kOwn;  // for this request
-  bool has_tried_ = false;            // so the gateway counts a denial
+  bool has_tried_ = false;  // so the gateway counts a denial
   bool has_read_ = false;
   std::vector<LeaseAction> calls_;      // that are still to be made
   std::optional<KeepHeld> shortening_;  // the latest call, if the gateway reads before it sends it
   LeaseId called_on_{};                 // the lease that the latest call names
-  std::vector<LeaseId> taken_;          // by kTryEach so far
-  paxos::Instant first_taken_at_{};     // of these
-  std::optional<paxos::Status> verdict_;  // of a request whose remaining calls only tidy up
   std::size_t reads_left_ = 0;
   std::vector<Pending> pending_;
 };

@@ -154,9 +154,7 @@ void Transaction::Exec() {
 }
 
 void Transaction::RunAlone(LockRequest request) {
-  const auto run = std::make_shared<Run>(Run{.is_alone = true});
-  run->requests.push_back(std::move(request));
-  Attempt(run);
+  Attempt(std::make_shared<Run>(Run{.requests = {std::move(request)}, .is_alone = true}));
 }
 
 void Transaction::RunScript(std::shared_ptr<const std::string> text, const ScriptCall& call) {
@@ -216,9 +214,7 @@ bool Transaction::LookAt(const std::string& name, Run& run, Rehearsal& rehearsal
 
 void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& read) {
   run->read = read;
-  Rehearsal rehearsal(*client_.caller, client_.commons.options.del_rule, client_.grants,
-                      read.log_time);
-  if (!client_.gateway().disputes().refuses()) rehearsal.LetDisputesPass();
+  Rehearsal rehearsal(client_, read.log_time);
   run->commit = {};
   run->bytes_seen = 0;
   bool is_answered = false;
@@ -245,34 +241,10 @@ void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& re
   if (is_slow && std::exchange(run->work, Work::kLong) == Work::kShort)
     return RehearseSoon(run, read);
   rehearsal.MoveChangesTo(run->commit);
-  std::vector<LeaseAction> contests = ReportOnce(*run, rehearsal);
-  if (contests.empty()) return Commit(run, std::move(answers));
-  client_.steps.ActAll(std::move(contests),
+  if (rehearsal.disputed().empty() || std::exchange(run->has_reported, true))
+    return Commit(run, std::move(answers));
+  client_.steps.ActAll(ReportDisputes(client_, rehearsal, run->requests),
                        [this, run, answers](const auto& /*replies*/) { Commit(run, answers); });
-}
-
-// A refused script frees none of its locks, and a refused command none of those that it names.
-std::vector<LeaseAction> Transaction::ReportOnce(Run& run, const Rehearsal& rehearsal) {
-  const std::vector<std::string>& disputed = rehearsal.disputed();
-  if (disputed.empty() || std::exchange(run.has_reported, true)) return {};
-  const Caller& caller = client_.steps.caller();
-  const bool may_be_holder = ReportDisputes(client_.commons.context, client_.grants, disputed);
-  for (const std::string& name : disputed)
-    client_.grants.NoteLate(name, rehearsal.ViewOf(name).lease.value_or(LeaseFacts{}).id);
-  if (!may_be_holder) return {};
-  std::set<std::string> left;
-  if (run.script) left = rehearsal.touched();
-  for (const LockRequest& request : run.requests) {
-    if (request.verb != Verb::kLook &&
-        std::ranges::find_first_of(request.names, disputed) != request.names.end())
-      left.insert(request.names.begin(), request.names.end());
-  }
-  std::vector<LeaseAction> contests;
-  for (const std::string& name : left) {
-    const auto peeked = client_.gateway().Peek(caller, DescribeLease{name});
-    if (peeked.has_value()) AddContest(caller, std::get<LeaseView>(peeked->reply), contests);
-  }
-  return contests;
 }
 
 void Transaction::Commit(const std::shared_ptr<Run>& run, paxos::Result<std::string> answers) {
@@ -328,6 +300,8 @@ paxos::Result<std::string> Transaction::Play(const Run& run, Rehearsal& rehearsa
     }
     const std::optional<LockOutcome> outcome = rehearsal.Play(request, kAnswersBytesMax);
     if (!outcome || answers.size() > kAnswersBytesMax) return TooLarge();
+    if (run.is_alone && request.takes() && !outcome->is_done)
+      client_.gateway().CountBusy(caller.door);
     WriteOutcome(out, caller, request, *outcome);
   }
   return answers;

@@ -21,8 +21,6 @@
 
 namespace lockservice::doors::redis {
 
-class Rehearsal;
-
 class Transaction {
  public:
   // Of its names, the watched ones included, and likewise of its requests.
@@ -58,8 +56,6 @@ class Transaction {
   void Rehearse(const std::shared_ptr<Run>& run, const ReadResult& read);
   // Gives the answers to its requests.
   paxos::Result<std::string> Play(const Run& run, Rehearsal& rehearsal);
-  // Gives the calls that record a refusal.
-  std::vector<LeaseAction> ReportOnce(Run& run, const Rehearsal& rehearsal);
   void Commit(const std::shared_ptr<Run>& run, paxos::Result<std::string> answers);
   // False: it waits for other writers, and is then rehearsed again.
   bool TakeTurn(const std::shared_ptr<Run>& run);

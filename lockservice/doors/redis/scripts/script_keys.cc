@@ -122,15 +122,6 @@ bool ScriptKeys::HasFoundTicket(const std::string& name) const {
       found_, [&holder](const std::string& other) { return IsFieldOf(other, holder->note); });
 }
 
-// A lock without a TTL has its end in its value, which a successor reads and then compares.
-bool ScriptKeys::KeepsOwner(const std::string& name, const std::string& value) const {
-  const LeaseView& view = LockOf(name).view;
-  const auto proof = proofs_.find(name);
-  if (proof == proofs_.end() || !view.holder || !view.lease) return false;
-  return IsFieldOf(value, proof->second) ||
-         (proof->second == view.holder->note && view.lease->deadline);
-}
-
 // It has taken the lock when that was free, or has named its holder.
 bool ScriptKeys::Holds(const std::string& name) const {
   const Rehearsal::Lock& lock = LockOf(name);
@@ -223,8 +214,12 @@ paxos::Status ScriptKeys::Overwrite(const std::string& name, const std::string& 
   if (!lock.view.holder || lock.form == Form::kOtherHash || !rehearsal_.CanRewrite(name))
     return CannotChange();
   written_.insert(name);
-  const bool is_new = lock.view.holder->token == Token{};
-  if (lock.form == Form::kPlain && (is_new || KeepsOwner(name, value) || IsBesideItsLock(name))) {
+  // A lock without a TTL has its end in its value, which a successor reads and then compares.
+  const std::string owner = proofs_.contains(name) ? proofs_.at(name) : "";
+  const bool seems_own =
+      IsFieldOf(value, owner) || IsBesideItsLock(name) ||
+      (proofs_.contains(name) && owner == lock.view.holder->note && TtlLeft(name) != kEndless);
+  if (lock.form == Form::kPlain && (seems_own || lock.view.holder->token == Token{})) {
     rehearsal_.Rewrite({name, value});
     return ttl ? Do({.verb = Verb::kKeep, .value = value, .ttl = *ttl}, name) : paxos::Status::Ok();
   }

@@ -76,7 +76,6 @@ class ScriptKeys {
   [[nodiscard]] std::chrono::milliseconds TtlLeft(const std::string& name) const;
   [[nodiscard]] bool IsBesideItsLock(const std::string& name) const;
   [[nodiscard]] bool HasFoundTicket(const std::string& name) const;
-  [[nodiscard]] bool KeepsOwner(const std::string& name, const std::string& value) const;
   [[nodiscard]] bool Holds(const std::string& name) const;
   [[nodiscard]] bool IsCounter(const std::string& name) const;
   [[nodiscard]] const KeyRecord* StoredValueOf(const std::string& name) const;

@@ -71,8 +71,13 @@ class FollowerGateway final : public Gateway {
       const std::string& note_prefix) const override {
     return table_.PeekHolders(caller, lock, note_prefix);
   }
-  [[nodiscard]] KeyFeed feed() const override { return table_.feed(); }
+  [[nodiscard]] KeyFeed feed() const override {
+    KeyFeed feed = table_.feed();
+    if (stale) feed.applied = {};
+    return feed;
+  }
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override {
+    stale.reset();
     return table_.WhenApplied(index, std::move(on_applied));
   }
   Pending Yield(const Caller& caller, Work work, std::function<void()> then) override {
@@ -81,14 +86,13 @@ class FollowerGateway final : public Gateway {
   }
   [[nodiscard]] paxos::Status CheckReady() const override { return table_.CheckReady(); }
   [[nodiscard]] paxos::Instant judged_at() const override { return table_.judged_at(); }
-  [[nodiscard]] paxos::Instant sent_at() const override { return table_.sent_at(); }
   [[nodiscard]] bool is_cut_off() const override { return table_.is_cut_off(); }
 
   bool has_rules = false;
   std::optional<std::string> hidden{};  // a name that nobody has rights to
   std::optional<std::string> read_only{};
   int long_tasks = 0;
-  std::optional<LeaseView> stale{};  // what every Peek at a lease shows
+  std::optional<LeaseView> stale{};  // what every Peek at a lease shows, until it catches up
   Operation last_call{};
   std::function<void()> before_call{};  // once
 

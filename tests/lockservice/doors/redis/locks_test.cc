@@ -388,19 +388,15 @@ TEST_F(RedisLocksTest, ABatchGivesEachKeyItsOwnValue) {
   EXPECT_EQ(ann_.Ask("DELIFEQ a x\r\nDELIFEQ a y\r\nGET b"), ":0\r\n:1\r\n$1\r\nx\r\n");
 }
 
-TEST_F(RedisLocksTest, ABatchThatMeetsATakenKeyHalfwayGivesBackWhatItHasTaken) {
-  gateway_.stale = LeaseView{};
-  ann_.Ask("SETNX c a");
+TEST_F(RedisLocksTest, ABatchWhoseKeyIsTakenBeforeItsCommitHoldsNothing) {
+  gateway_.before_call = [this] { table_.Native(Acquire{"c"}); };
   EXPECT_EQ(bob_.Ask(kBatch + "4 a b c d w x y z 1000"), "*3\r\n:0\r\n:3\r\n$1\r\nc\r\n");
   EXPECT_EQ(bob_.Ask("EXISTS a b d"), kZero);
 }
 
-TEST_F(RedisLocksTest, ABatchThatTakesMoreThanATenthOfItsTtlHoldsNothing) {
-  table_.judged = {};
-  table_.judged_later = milliseconds{40};
-  EXPECT_EQ(ann_.Ask(kBatch + "2 a b x y 1000"), "*2\r\n:1\r\n:2\r\n");
-  EXPECT_NE(ann_.Ask(kBatch + "3 c d e x y z 1000").find("a tenth"), std::string::npos);
-  EXPECT_EQ(ann_.Ask("EXISTS c d e"), kZero);
+TEST_F(RedisLocksTest, ABatchIsOneCallSoNoKeyAgesWhileAnotherIsTaken) {
+  EXPECT_EQ(ann_.Ask(kBatch + "3 c d e x y z 1000"), "*2\r\n:1\r\n:3\r\n");
+  EXPECT_EQ(table_.counted.calls, 1U);
 }
 
 TEST_F(RedisLocksTest, ObtainingALockAgainWithItsTokenChangesTheRestOfItsValue) {
