@@ -37,6 +37,7 @@ return redis.call('set', name, ARGV[1], 'px', 1500))";
     Token before{};  // the last one that the lock had with another value
     std::set<Token> with_it{};
     bool has_level = false;
+    CommandIndex written{};
   };
 
   void Act() override {
@@ -59,7 +60,7 @@ return redis.call('set', name, ARGV[1], 'px', 1500))";
                  const SessionSpec::Outcome& /*outcome*/) override {
     const std::optional<lockservice::Holder> holder = spec().OldestOn(kName);
     if (!holder) return;
-    const Tokens fresh{newest_, {}, HasLevel(lockservice::kTakeoversLevel)};  // U1
+    const Tokens fresh{newest_, {}, HasLevel(lockservice::kTakeoversLevel), spec().index()};  // U1
     const auto [tokens, is_new] = tokens_.try_emplace(holder->note, fresh);
     if (is_new && is_rewriting_ && holder->note == value_)
       PAXOS_CHECK("INV-45", holder->token == newest_, value_, holder->token, newest_);
@@ -74,7 +75,9 @@ return redis.call('set', name, ARGV[1], 'px', 1500))";
       PAXOS_CHECK("INV-45", told > tokens.before || !tokens.has_level, value_, told);
       CountJudged();
     }
-    const bool says_lost = is_asking_ && bytes == "$-1\r\n";
+    // A read may miss a write that nobody has acknowledged yet.
+    const bool says_lost =
+        is_asking_ && bytes == "$-1\r\n" && tokens_.at(value_).written <= asked();
     PAXOS_CHECK("INV-30", !says_lost || !IsHeldWithValue(), value_);
     const bool has_failed = bytes.starts_with('-') && bytes.find("--redis-del") == bytes.npos;
     PAXOS_CHECK("INV-22", !has_failed || !IsCalm() || !HasLevel(lockservice::kTakeoversLevel),
