@@ -1,5 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
-project(quorate VERSION 0.5.0 LANGUAGES CXX
+file(STRINGS quorate/version.h version REGEX "^#define QUORATE_VERSION_TEXT")
+string(REGEX MATCH "[0-9.]+" version "${version}")
+project(quorate VERSION ${version} LANGUAGES CXX
         DESCRIPTION "Multi-Paxos library, lock service and deterministic simulator")
 
 # QUORATE_COMPONENTS, QUORATE_PROGRAMS and QUORATE_TESTS: what is built.
@@ -49,14 +51,15 @@ include(GNUInstallDirs)
 include(cmake/hardening.cmake)
 include(cmake/pieces.cmake)
 include(cmake/precompiled.cmake)
+include(cmake/headers.cmake)
 include(cmake/moved_headers.cmake)
 
-# quorate_library(<name> [WITHOUT <room>...] [API <header>...] LINK <target>...): the library of the current folder.
-# It is made of every .cc and .h there and in its rooms (subfolders), except those named behind WITHOUT. With API,
-# only those headers are installed.
-# A header includes as "<folder>/<room>/<name>.h" in the tree and after installation.
+# quorate_library(<name> [WITHOUT <room>...] [API <header>...] [FRONT <name>...] LINK <target>...): the library of
+# the current folder. It is made of every .cc and .h there and in its rooms (subfolders), except those named behind
+# WITHOUT. With API, only those headers are installed. FRONT names its headers in quorate/.
+# A header includes as "<folder>/<room>/<name>.h".
 function(quorate_library folder)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "WITHOUT;API;LINK")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "WITHOUT;API;FRONT;LINK")
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
   file(GLOB_RECURSE headers CONFIGURE_DEPENDS *.h)
   foreach(room IN LISTS arg_WITHOUT)
@@ -70,17 +73,20 @@ function(quorate_library folder)
   add_library(quorate_${folder} STATIC ${sources})
   add_library(quorate::${folder} ALIAS quorate_${folder})
   set_target_properties(quorate_${folder} PROPERTIES
-    INTERFACE_HEADER_SETS_TO_VERIFY lone_headers
     POSITION_INDEPENDENT_CODE ON
     EXPORT_NAME ${folder})
   target_compile_features(quorate_${folder} PUBLIC cxx_std_20)
-  set(lone_headers ${headers})
+  list(TRANSFORM arg_FRONT REPLACE ".+" "${PROJECT_SOURCE_DIR}/quorate/\\0.h")
+  list(APPEND headers ${arg_FRONT})
+  string(REPLACE "${PROJECT_SOURCE_DIR}/" "" paths "${headers}")
+  quorate_offer_headers(quorate_${folder} ${PROJECT_SOURCE_DIR} ${paths})
   list(TRANSFORM sources REPLACE "\\.cc$" ".h" OUTPUT_VARIABLE compiled_headers)
-  list(REMOVE_ITEM lone_headers ${compiled_headers})
-  list(REMOVE_ITEM headers ${lone_headers} "")
-  target_sources(quorate_${folder} PUBLIC
-    FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR} FILES ${headers}
-    FILE_SET lone_headers TYPE HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR} FILES ${lone_headers})
+  list(REMOVE_ITEM headers ${compiled_headers})
+  if(PROJECT_IS_TOP_LEVEL AND headers)
+    add_library(quorate_${folder}_headers INTERFACE)
+    target_sources(quorate_${folder}_headers INTERFACE FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR} FILES ${headers})
+    target_link_libraries(quorate_${folder}_headers INTERFACE quorate_${folder})
+  endif()
   target_link_libraries(quorate_${folder} PUBLIC ${arg_LINK})
   if(folder MATCHES "^(paxos|lockservice)$")
     # A piece is large. By default g++ stops inlining in it before it comes to the moves of strings.
@@ -99,12 +105,7 @@ function(quorate_library folder)
     set_target_properties(quorate_${folder} PROPERTIES EXCLUDE_FROM_ALL ON)
     return()
   endif()
-  set(headers_folder ${CMAKE_INSTALL_INCLUDEDIR}/quorate)
-  install(TARGETS quorate_${folder} EXPORT quorate
-    ARCHIVE COMPONENT devel
-    FILE_SET HEADERS DESTINATION ${headers_folder} COMPONENT devel
-    FILE_SET lone_headers DESTINATION ${headers_folder} COMPONENT devel
-    FILE_SET moved_headers DESTINATION ${headers_folder} COMPONENT devel)
+  install(TARGETS quorate_${folder} EXPORT quorate ARCHIVE COMPONENT devel INCLUDES DESTINATION ${installed_include_folders})
 endfunction()
 
 # quorate_program(<name> [LAYER <layer>] LINK <target>...): <name>.cc of the current folder, or all that is in <name>/.

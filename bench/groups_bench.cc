@@ -12,7 +12,7 @@
 #include "bench/embedded_bench/tally.h"
 #include "net/clock.h"
 #include "net/service/certificates.h"
-#include "net/service/host.h"
+#include "quorate/host.h"
 
 namespace {
 

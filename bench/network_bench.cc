@@ -8,7 +8,8 @@
 #include <thread>
 
 #include "lockservice/client/async_io.h"
-#include "net/service/service.h"
+#include "quorate/asio.h"
+#include "quorate/service.h"
 
 namespace bench {
 namespace {

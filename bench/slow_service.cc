@@ -8,8 +8,8 @@
 #include <thread>
 
 #include "net/runtime.h"
-#include "net/service/service.h"
 #include "paxos/session/disk_machine.h"
+#include "quorate/service.h"
 #include "storage/sqlite_state.h"
 #include "tests/rig/free_ports.h"
 

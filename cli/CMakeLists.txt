@@ -3,7 +3,6 @@ include(${PROJECT_SOURCE_DIR}/cmake/version.cmake)
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 add_library(quorate_cli STATIC ${sources})
 target_link_libraries(quorate_cli PUBLIC quorate::service Boost::json)
-target_compile_definitions(quorate_cli PRIVATE QUORATE_VERSION="${PROJECT_VERSION}")
 target_compile_options(quorate_cli PRIVATE ${QUORATE_TEST_OPTIONS})
 quorate_in_pieces(quorate_cli)
 

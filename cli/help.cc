@@ -8,6 +8,7 @@
 
 #include "cli/description.h"
 #include "cli/text.h"
+#include "quorate/version.h"
 
 namespace paxos::cli {
 namespace {
@@ -83,7 +84,7 @@ ProgramDescription DescriptionOf(const ProgramHelp& program, const Options& comm
                                   .options = RowsOf(common),
                                   .choices = {"help"},
                                   .footer = program.overview},
-                         .version = QUORATE_VERSION,
+                         .version = QUORATE_VERSION_TEXT,
                          .see_also = program.see_also,
                          .shares_options = true};
   for (const Syntax* each : commands) {

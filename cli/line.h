@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "cli/command.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::cli {
 

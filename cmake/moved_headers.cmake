@@ -6,8 +6,7 @@
 set(QUORATE_MOVED_HEADERS ${CMAKE_CURRENT_LIST_DIR}/moved_headers.txt)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${QUORATE_MOVED_HEADERS})
 
-# quorate_forward_moved_headers(<folder>): adds the old paths in <folder> to its library, as the file set
-# `moved_headers`.
+# quorate_forward_moved_headers(<folder>): adds the old paths in <folder> to its library.
 function(quorate_forward_moved_headers folder)
   set(made ${PROJECT_BINARY_DIR}/moved_headers/${folder})
   set(headers "")
@@ -26,8 +25,7 @@ function(quorate_forward_moved_headers folder)
 
 #include "@includes@"
 ]=])
-    list(APPEND headers ${made}/${old})
+    list(APPEND headers ${old})
   endforeach()
-  target_sources(quorate_${folder} PUBLIC
-    FILE_SET moved_headers TYPE HEADERS BASE_DIRS ${made} FILES ${headers})
+  quorate_offer_headers(quorate_${folder} ${made} ${headers})
 endfunction()

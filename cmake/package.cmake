@@ -66,9 +66,8 @@ install(EXPORT quorate NAMESPACE quorate:: FILE quorate-targets.cmake
 # ---- the contract of a storage -------------------------------------------------------------------
 
 # It is all in headers, and needs only the component paxos. Whoever uses it brings GoogleTest.
-install(DIRECTORY storage/contract DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/quorate/storage COMPONENT devel
-  PATTERN README.md EXCLUDE)
-install(FILES storage/post.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/quorate/storage COMPONENT devel)
+file(GLOB_RECURSE contract CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} storage/contract/*.h)
+quorate_install_headers(${PROJECT_SOURCE_DIR} ${contract} storage/post.h)
 
 # ---- licence, manual, examples and service, where Debian has them --------------------------------
 

@@ -29,7 +29,7 @@ function(quorate_pkg_config folder)
   endforeach()
   list(JOIN requires ", " requires)
 
-  set(flags "-I\${includedir}")
+  set(flags "-I\${prefix}/${CMAKE_INSTALL_INCLUDEDIR} -I\${includedir}/parts")
   get_target_property(definitions quorate_${folder} INTERFACE_COMPILE_DEFINITIONS)
   if(definitions)
     list(JOIN definitions " -D" definitions)

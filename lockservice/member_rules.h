@@ -3,7 +3,7 @@
 #pragma once
 
 #include "paxos/members/change.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

@@ -1,8 +1,8 @@
 // What a refusal of the lock service means to a caller.
 #pragma once
 
-#include "paxos/result.h"
 #include "paxos/session/protocol.h"
+#include "quorate/result.h"
 
 namespace lockservice::detail {
 

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "lockservice/objects/lock_table.h"
-#include "paxos/result.h"
 #include "paxos/snapshots/snapshot.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

@@ -6,7 +6,7 @@
 #include <limits>
 
 #include "lockservice/objects/operation.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

@@ -11,8 +11,8 @@
 #include <functional>
 #include <memory>
 
-#include "paxos/result.h"
 #include "paxos/time.h"
+#include "quorate/result.h"
 
 namespace paxos::net {
 class Runtime;

@@ -18,8 +18,8 @@
 #include "net/frame_batch.h"
 #include "net/tls/certified.h"
 #include "paxos/codec/frame.h"
-#include "paxos/result.h"
 #include "paxos/time.h"
+#include "quorate/result.h"
 
 namespace paxos::net {
 

@@ -12,7 +12,7 @@
 #include <set>
 #include <vector>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace boost::asio {
 class io_context;

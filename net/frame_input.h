@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "paxos/codec/frame.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::net {
 

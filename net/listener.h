@@ -12,7 +12,7 @@
 #include "net/address.h"
 #include "net/connection.h"
 #include "net/peers/greeting.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::net {
 

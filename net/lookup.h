@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "net/address.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::net {
 

@@ -8,8 +8,8 @@
 #include <string>
 
 #include "net/address.h"
-#include "paxos/result.h"
 #include "paxos/time.h"
+#include "quorate/result.h"
 
 namespace paxos::net {
 

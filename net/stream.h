@@ -11,8 +11,8 @@
 #include <string_view>
 
 #include "net/tls/certified.h"
-#include "paxos/result.h"
 #include "paxos/time.h"
+#include "quorate/result.h"
 
 namespace paxos::net {
 

@@ -1,2 +1,2 @@
 # The core: pure, so its only link is the formatting library.
-quorate_library(paxos LINK fmt::fmt)
+quorate_library(paxos FRONT machine result status version LINK fmt::fmt)

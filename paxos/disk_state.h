@@ -17,9 +17,9 @@
 #include <string_view>
 
 #include "paxos/frozen_state.h"
-#include "paxos/result.h"
 #include "paxos/state_source.h"
 #include "paxos/time.h"
+#include "quorate/result.h"
 
 namespace paxos {
 

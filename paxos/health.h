@@ -11,7 +11,7 @@
 #include "paxos/members/change.h"
 #include "paxos/members/followers.h"
 #include "paxos/node_status.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::detail {
 

@@ -20,10 +20,10 @@
 #include "paxos/node_status.h"
 #include "paxos/options.h"
 #include "paxos/replica/replica.h"
-#include "paxos/result.h"
 #include "paxos/state_machine.h"
 #include "paxos/storage.h"
 #include "paxos/transport.h"
+#include "quorate/result.h"
 
 namespace paxos {
 namespace detail {

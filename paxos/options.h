@@ -8,9 +8,9 @@
 #include "paxos/core/quorum.h"
 #include "paxos/levels.h"
 #include "paxos/members/configuration.h"
-#include "paxos/result.h"
 #include "paxos/time.h"
 #include "paxos/types.h"
+#include "quorate/result.h"
 
 namespace paxos {
 

@@ -11,7 +11,7 @@
 #include <type_traits>
 
 #include "paxos/codec/archive.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::detail {
 

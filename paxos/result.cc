@@ -1,4 +1,4 @@
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos {
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::detail {
 

@@ -13,9 +13,9 @@
 #include "paxos/disk_state.h"
 #include "paxos/frozen_state.h"
 #include "paxos/levels.h"
-#include "paxos/result.h"
 #include "paxos/session/id.h"
 #include "paxos/types.h"
+#include "quorate/result.h"
 
 namespace paxos {
 

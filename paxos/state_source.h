@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "paxos/frozen_state.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos {
 

@@ -20,8 +20,8 @@
 #include "paxos/core/record.h"
 #include "paxos/frozen_state.h"
 #include "paxos/members/genesis.h"
-#include "paxos/result.h"
 #include "paxos/snapshots/snapshot.h"
+#include "quorate/result.h"
 
 namespace paxos {
 

@@ -1,7 +1,9 @@
 # The library knows only paxos. locks/ joins it to the lock service, and paxsim/ is the program. real/ is a library
 # of its own.
-quorate_library(sim WITHOUT locks paxsim real examples
+quorate_library(sim WITHOUT locks paxsim real examples FRONT sim
   LINK quorate::paxos Boost::serialization Boost::json)
+# quorate/sim.h declares both simulators.
+quorate_offer_headers(quorate_sim ${PROJECT_SOURCE_DIR} sim/real/real_servers.h)
 # tools/command_line.cc needs these headers; whoever uses the library does not.
 target_include_directories(quorate_sim SYSTEM PRIVATE
   $<TARGET_PROPERTY:CLI11::CLI11,INTERFACE_INCLUDE_DIRECTORIES>)

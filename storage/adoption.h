@@ -16,7 +16,7 @@
 #include <string>
 
 #include "paxos/members/genesis.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "storage/files/file_system.h"
 #include "storage/identity.h"
 

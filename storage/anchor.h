@@ -13,8 +13,8 @@
 
 #include "paxos/codec/archive.h"
 #include "paxos/core/log_state.h"
-#include "paxos/result.h"
 #include "paxos/types.h"
+#include "quorate/result.h"
 #include "storage/files/file_system.h"
 #include "storage/seal.h"
 

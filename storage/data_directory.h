@@ -19,8 +19,8 @@
 #include <memory>
 #include <string>
 
-#include "paxos/result.h"
 #include "paxos/types.h"
+#include "quorate/result.h"
 #include "storage/files/file_system.h"
 #include "storage/identity.h"
 #include "storage/leveldb_storage.h"

@@ -28,8 +28,8 @@
 #include <string_view>
 
 #include "paxos/members/genesis.h"
-#include "paxos/result.h"
 #include "paxos/types.h"
+#include "quorate/result.h"
 
 namespace paxos::storage {
 

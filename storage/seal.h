@@ -14,7 +14,7 @@
 #include <string_view>
 
 #include "paxos/codec/archive.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::storage {
 

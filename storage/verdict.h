@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "storage/files/file_system.h"
 
 namespace paxos::storage {

@@ -16,9 +16,9 @@
 #include <string>
 
 #include "paxos/codec/named.h"
-#include "paxos/result.h"
 #include "paxos/time.h"
 #include "paxos/types.h"
+#include "quorate/result.h"
 #include "storage/files/replace_file.h"
 
 namespace paxos {

@@ -17,10 +17,24 @@ struct Part {
   std::regex includes;
 };
 
+// A header of quorate/ stands under the rules of the folder whose library it belongs to.
+std::string AtHome(std::string_view path) {
+  static const std::vector<std::pair<std::regex, std::string>> homes = {
+      {std::regex("^(\"?)quorate/(?=(result|machine|status|version)[.])"), "$1paxos/"},
+      {std::regex("^(\"?)quorate/(?=disk[.])"), "$1storage/"},
+      {std::regex("^(\"?)quorate/(?=(asio|transport)[.])"), "$1net/"},
+      {std::regex("^(\"?)quorate/(?=sim[.])"), "$1sim/real/"},
+      {std::regex("^(\"?)quorate/"), "$1net/service/"}};
+  std::string home(path);
+  if (path.find("quorate/") > 1) return home;
+  for (const auto& [front, folder] : homes) home = std::regex_replace(home, front, folder);
+  return home;
+}
+
 // A standard header has neither a folder nor a suffix. Intrinsics are instructions, not I/O: the
 // core's checksum may use them. "fmt" is allowed in one file of the core.
 const std::string kStd = "<[a-z_0-9]+>";
-const std::string kIntrinsics = "<([a-z]+intrin|arm_acle)\\.h>";
+const std::string kIntrinsics = "<([a-z]+intrin|sys/auxv)\\.h>";
 const std::string kPosix = "<([a-z_0-9]+|sys/[a-z_0-9]+|arpa/inet|netinet/[a-z_0-9]+)\\.h>";
 
 const std::vector<Part>& Parts() {
@@ -45,9 +59,7 @@ const std::vector<Part>& Parts() {
       {"net/tls", Files({"net/tls/.*"}),
        std::regex("\"(paxos|net)/.*|<openssl/.*|" + kPosix + "|" + kStd)},
       {"the examples of a service", Files({"net/service/examples/.*"}),
-       std::regex("\"(paxos|net/service|sim/machine|sim/real)/.*|\"(store|jobs|storage/"
-                  "sqlite_state)\\.h\"|<boost/asio/.*|" +
-                  kStd)},
+       std::regex("\"quorate/.*|\"[a-z_]+\\.h\"|<boost/asio/.*|" + kPosix + "|" + kStd)},
       {"net/service", Files({"net/service/.*"}),
        std::regex("\"(paxos|storage|net)/.*|<boost/asio/.*|" + kPosix + "|" + kStd)},
       {"net", Files({"net/.*"}),
@@ -115,7 +127,7 @@ const std::vector<Ban>& Bans() {
        {"system_clock", "rand(", "srand(", "random_device", "sleep_for", "sleep_until",
         "unordered_", "mutex", "shared_mutex", "thread", "jthread"}},
       // Threads begin in StartThread, which names them.
-      {Files({"net/.*", "storage/.*", "lockservice/.*"}),
+      {Files({"net/.*", "storage/.*", "lockservice/.*"}).Except({"net/service/examples/.*"}),
        {"std::thread(", "std::jthread(", "std::async(", "pthread_create("}},
       {Files({"paxos/.*"}), {"steady_clock", "clock_gettime", "getenv("}},
       {PureLockService().And({"sim/locks/.*"}),
@@ -186,13 +198,15 @@ bool PointsUpward(std::string_view path, std::string_view name) {
 }
 
 void CheckIncludes(std::string_view path, const Strings& includes, Strings& out) {
+  const std::string home = AtHome(path);
   const auto part = std::ranges::find_if(
-      Parts(), [path](const Part& candidate) { return candidate.files.Has(path); });
+      Parts(), [&home](const Part& candidate) { return candidate.files.Has(home); });
   for (const std::string& name : includes) {
-    if (part != Parts().end() && !Matches(name, part->includes)) {
+    if (part != Parts().end() && !Matches(name, part->includes) &&
+        !Matches(AtHome(name), part->includes)) {
       out.push_back(part->name + " may not include " + name);
     }
-    if (path.starts_with("paxos/") && path != "paxos/threads.h" && path != "paxos/wakeups.h" &&
+    if (home.starts_with("paxos/") && path != "paxos/threads.h" && path != "paxos/wakeups.h" &&
         Matches(name, kImpureHeader)) {
       out.push_back("the core is pure and may not include " + name);
     }
@@ -365,8 +379,8 @@ std::vector<std::string> Violations(std::string_view path, std::string_view text
     const Strings includes = Includes(code);
     CheckIncludes(path, includes, out);
     CheckOwnHeader(path, includes, out);
-    CheckWords(path, code, out);
-    CheckMessages(path, code, out);
+    CheckWords(AtHome(path), code, out);
+    CheckMessages(AtHome(path), code, out);
   }
   for (const std::string& word : kLeftForLater) {
     if (HasWord(text, word)) out.push_back("left for later: " + word);

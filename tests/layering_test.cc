@@ -222,8 +222,8 @@ void ExpectOwnHeaderIncluded(const fs::path& root, const fs::path& file) {
 TEST(LayeringTest, EveryFileOfTheTreeKeepsTheRules) {
   const fs::path root = QUORATE_SOURCE_DIR;
   std::vector<std::string> paths;
-  for (const char* folder :
-       {"paxos", "storage", "net", "cli", "lockservice", "sim", "tests", "bench", ".ci"}) {
+  for (const char* folder : {"quorate", "paxos", "storage", "net", "cli", "lockservice", "sim",
+                             "tests", "bench", ".ci"}) {
     for (const auto& entry : fs::recursive_directory_iterator(root / folder)) {
       if (!entry.is_regular_file() || !IsText(entry.path())) continue;
       CountViolations(root, entry.path());

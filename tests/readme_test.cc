@@ -85,7 +85,7 @@ TEST(ReadmeTest, PagesForEmbeddersShowOnlyCodeThatIsCompiled) {
 TEST(ReadmeTest, EachRuleIsCheckedWhereverItRuns) {
   const std::filesystem::path root = QUORATE_SOURCE_DIR;
   std::string code;
-  for (const char* folder : {"paxos", "storage", "net"})
+  for (const char* folder : {"quorate", "paxos", "storage", "net"})
     for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder))
       if (entry.is_regular_file() && entry.path().extension() != ".md")
         code += ReadDocument(std::filesystem::relative(entry, root).string());

@@ -68,7 +68,7 @@ TEST(WordingTest, FindsEachKindOfReading) {
 TEST(WordingTest, OnlyTheListedFilesReadMessages) {
   const fs::path root = QUORATE_SOURCE_DIR;
   std::map<std::string, int> readers;
-  for (const char* folder : {"paxos", "storage", "net", "cli", "lockservice"}) {
+  for (const char* folder : {"quorate", "paxos", "storage", "net", "cli", "lockservice"}) {
     for (const auto& entry : fs::recursive_directory_iterator(root / folder)) {
       const std::string path = fs::relative(entry.path(), root).generic_string();
       if (!path.ends_with(".h") && !path.ends_with(".cc")) continue;

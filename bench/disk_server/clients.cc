@@ -14,8 +14,8 @@
 #include <random>
 #include <thread>
 
-#include "net/service/admin.h"
-#include "net/service/client.h"
+#include "quorate/admin.h"
+#include "quorate/client.h"
 #include "tests/rig/load/latency.h"
 
 namespace bench {

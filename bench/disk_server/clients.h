@@ -6,7 +6,7 @@
 #include <string>
 
 #include "bench/disk_server/rows.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace bench {
 

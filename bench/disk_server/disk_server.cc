@@ -14,7 +14,7 @@
 
 #include "bench/disk_server/clients.h"
 #include "bench/disk_server/watched_rows.h"
-#include "net/service/service.h"
+#include "quorate/service.h"
 
 namespace bench {
 namespace {

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "net/service/options.h"
-#include "paxos/result.h"
 #include "paxos/time.h"
+#include "quorate/options.h"
+#include "quorate/result.h"
 #include "tests/rig/process.h"
 
 namespace bench {

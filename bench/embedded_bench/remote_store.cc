@@ -12,8 +12,9 @@
 #include "bench/embedded_bench/member.h"
 #include "bench/embedded_bench/meter.h"
 #include "net/service/examples/store/store.h"
-#include "net/service/service.h"
-#include "net/service/typed_client.h"
+#include "quorate/asio.h"
+#include "quorate/service.h"
+#include "quorate/typed.h"
 
 namespace bench {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "bench/embedded_bench/member.h"
 #include "bench/embedded_bench/meter.h"
-#include "net/service/service.h"
+#include "quorate/service.h"
 
 namespace bench {
 namespace {

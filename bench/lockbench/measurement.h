@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "net/runtime.h"
-#include "paxos/result.h"
 #include "paxos/time.h"
+#include "quorate/result.h"
 #include "tests/rig/cluster.h"
 #include "tests/rig/load/load.h"
 

@@ -11,7 +11,7 @@
 #include "cli/command.h"
 #include "cli/json.h"
 #include "cli/output.h"
-#include "net/service/admin_client.h"
+#include "quorate/admin.h"
 
 namespace paxos::cli {
 

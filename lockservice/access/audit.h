@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "lockservice/objects/operation.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 namespace detail {

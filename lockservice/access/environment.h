@@ -7,7 +7,7 @@
 
 #include "lockservice/client/identity_io.h"
 #include "net/service/program/arguments.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice::detail {
 

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "lockservice/access/caller.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

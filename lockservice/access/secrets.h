@@ -7,7 +7,7 @@
 
 #include "lockservice/server/clearance.h"
 #include "net/tls/owned_nonce.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

@@ -9,7 +9,7 @@
 // AsyncDowngrade, the Lock must stay in its place until the handler runs, and changes only then.
 // The end of a session completes its calls with kUnavailable.
 //
-// A handler runs on its executor (net/completion.h), which must outlive the call. It may release or
+// A handler runs on its executor (quorate/asio.h), which must outlive the call. It may release or
 // destroy a Lock, and destroy the Session; ~Session waits for the servers there as anywhere. A
 // handler without an executor is a callback of the session: it must not wait or throw, and its
 // blocking calls are refused.
@@ -43,7 +43,7 @@
 
 #include "lockservice/client/delivery.h"
 #include "lockservice/client/session_io.h"
-#include "net/completion.h"
+#include "quorate/asio.h"
 
 namespace lockservice {
 

@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "lockservice/client/client.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

@@ -9,8 +9,8 @@
 #include <memory>
 #include <string>
 
-#include "paxos/result.h"
 #include "paxos/types.h"
+#include "quorate/result.h"
 
 namespace paxos::net {
 class Connection;

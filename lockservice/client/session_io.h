@@ -36,7 +36,7 @@
 #include "lockservice/client/client.h"
 #include "lockservice/client/lock_io.h"
 #include "lockservice/client/observer_io.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

@@ -33,8 +33,8 @@
 #include "paxos/core/quorum.h"
 #include "paxos/members/genesis.h"
 #include "paxos/options.h"
-#include "paxos/result.h"
 #include "paxos/types.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

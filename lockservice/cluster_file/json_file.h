@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

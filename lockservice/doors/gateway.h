@@ -22,7 +22,7 @@
 #include "lockservice/objects/keys/key_store.h"
 #include "lockservice/objects/leases/upkeep.h"
 #include "lockservice/protocol.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice::doors {
 

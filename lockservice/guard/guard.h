@@ -23,8 +23,8 @@
 
 #include "lockservice/guard/marks.h"
 #include "lockservice/objects/operation.h"
-#include "paxos/result.h"
 #include "paxos/time.h"
+#include "quorate/result.h"
 #include "storage/files/file_system.h"
 
 namespace lockservice {

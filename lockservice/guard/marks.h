@@ -13,7 +13,7 @@
 
 #include "lockservice/objects/exclusive.h"
 #include "lockservice/objects/mode.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

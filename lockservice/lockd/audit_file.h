@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "lockservice/line_writer.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "net/service/admin/authority_folder.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

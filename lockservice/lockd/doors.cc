@@ -8,6 +8,7 @@
 #include "lockservice/lockd/meters.h"
 #include "lockservice/lockd/protection.h"
 #include "net/client_budget.h"
+#include "quorate/version.h"
 
 namespace lockservice {
 namespace {
@@ -19,7 +20,7 @@ ClientOptions ClientOf(const RunPlan& plan) {
 }
 
 doors::OverviewOptions OverviewOf(const RunPlan& plan, const Protection& protection) {
-  doors::OverviewOptions options{plan.cluster, QUORATE_VERSION};
+  doors::OverviewOptions options{plan.cluster, QUORATE_VERSION_TEXT};
   if (protection.has_rules())
     options.has_current_rules = [&protection] { return protection.has_current_rules(); };
   if (protection.tls() == nullptr) return options;

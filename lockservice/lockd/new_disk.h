@@ -6,7 +6,7 @@
 
 #include "lockservice/cluster_file/cluster_file.h"
 #include "paxos/members/genesis.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "storage/identity.h"
 
 namespace lockservice {

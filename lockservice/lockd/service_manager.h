@@ -1,7 +1,7 @@
 // What lockd owes to systemd, or whatever else starts it, until it serves.
 #pragma once
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

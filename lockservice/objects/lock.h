@@ -19,8 +19,8 @@
 #include "lockservice/objects/mode.h"
 #include "lockservice/objects/older_visitors.h"
 #include "lockservice/objects/origin.h"
-#include "paxos/result.h"
 #include "paxos/types.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

@@ -9,7 +9,7 @@
 
 #include "lockservice/objects/levels.h"
 #include "paxos/codec/archive.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

@@ -25,8 +25,8 @@
 #include "paxos/codec/frame.h"
 #include "paxos/levels.h"
 #include "paxos/members/genesis.h"
-#include "paxos/result.h"
 #include "paxos/types.h"
+#include "quorate/result.h"
 
 namespace paxos::net {
 

@@ -9,8 +9,8 @@
 #include <string>
 
 #include "net/address.h"
-#include "paxos/result.h"
 #include "paxos/types.h"
+#include "quorate/result.h"
 
 namespace paxos {
 class Replica;

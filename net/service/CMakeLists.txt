@@ -1,2 +1,3 @@
 # Boost.Serialization is for the typed machines of those who link this.
-quorate_library(service WITHOUT examples LINK quorate::net quorate::storage Boost::serialization)
+quorate_library(service WITHOUT examples FRONT admin client host options service typed
+  LINK quorate::net quorate::storage Boost::serialization)

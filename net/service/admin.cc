@@ -1,4 +1,4 @@
-#include "net/service/admin.h"
+#include "quorate/admin.h"
 
 #include <algorithm>
 #include <utility>

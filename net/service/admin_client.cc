@@ -1,5 +1,3 @@
-#include "net/service/admin_client.h"
-
 #include <algorithm>
 #include <mutex>
 #include <set>
@@ -15,6 +13,7 @@
 #include "net/service/fleet/plans.h"
 #include "net/service/fleet/restore.h"
 #include "net/service/fleet/tasks.h"
+#include "quorate/admin.h"
 
 namespace paxos::service {
 namespace {

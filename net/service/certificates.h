@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::service {
 

@@ -1,4 +1,4 @@
-#include "net/service/client.h"
+#include "quorate/client.h"
 
 #include <mutex>
 #include <optional>

@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "net/service/log.h"
-#include "paxos/result.h"
 #include "paxos/time.h"
+#include "quorate/result.h"
 
 namespace paxos::service {
 

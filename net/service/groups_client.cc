@@ -1,5 +1,3 @@
-#include "net/service/groups_client.h"
-
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <map>
@@ -13,6 +11,7 @@
 #include "net/service/names.h"
 #include "net/service/shortage.h"
 #include "paxos/threads.h"
+#include "quorate/host.h"
 
 namespace paxos::service {
 namespace {

@@ -1,4 +1,4 @@
-#include "net/service/host.h"
+#include "quorate/host.h"
 
 #include <algorithm>
 #include <csignal>

@@ -1,4 +1,4 @@
-#include "net/service/service.h"
+#include "quorate/service.h"
 
 #include <atomic>
 #include <boost/asio/io_context.hpp>
@@ -6,12 +6,12 @@
 #include <future>
 #include <utility>
 
-#include "net/service/admin.h"
 #include "net/service/server/admission.h"
 #include "net/service/server/call_size.h"
 #include "net/service/server/running_server.h"
 #include "net/service/shortage.h"
 #include "net/tls/early_certificate.h"
+#include "quorate/admin.h"
 
 namespace paxos::service {
 namespace {

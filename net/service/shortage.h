@@ -5,7 +5,7 @@
 #include <string>
 #include <system_error>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::service::detail {
 

@@ -1,9 +1,8 @@
-#include "net/service/subscription.h"
-
 #include <deque>
 #include <optional>
 
 #include "net/service/client/caller.h"
+#include "quorate/client.h"
 
 namespace paxos::service {
 namespace detail {

@@ -13,7 +13,7 @@
 #include "net/address.h"
 #include "net/descriptors.h"
 #include "net/runtime.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::net {
 

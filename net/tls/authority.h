@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "net/tls/certified.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::net {
 

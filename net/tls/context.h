@@ -8,7 +8,7 @@
 #include <string>
 
 #include "net/tls/certified.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 struct ssl_ctx_st;
 

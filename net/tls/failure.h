@@ -1,7 +1,7 @@
 // Says in plain words why TLS failed, on whose side the fault is, and what to do.
 #pragma once
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 struct ssl_st;
 

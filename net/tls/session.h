@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "net/tls/certified.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 struct bio_st;
 struct ssl_st;

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "net/tls/certified.h"
-#include "paxos/result.h"
 #include "paxos/time.h"
+#include "quorate/result.h"
 
 namespace paxos::net {
 

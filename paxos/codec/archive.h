@@ -13,7 +13,7 @@
 #include "paxos/codec/json_writer.h"
 #include "paxos/codec/named.h"
 #include "paxos/codec/text_writer.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 // How values become bytes and come back: on the wire, in the log, in snapshots and fingerprints.
 //

@@ -13,7 +13,7 @@
 #include "paxos/codec/binary_writer.h"
 #include "paxos/codec/named.h"
 #include "paxos/codec/shape.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos {
 

@@ -9,7 +9,7 @@
 #include <type_traits>
 
 #include "paxos/codec/archive.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 // How values travel on a stream: one frame each, behind a fixed header of 20 bytes.
 //

@@ -23,8 +23,8 @@
 #include <string_view>
 #include <vector>
 
-#include "paxos/result.h"
 #include "paxos/types.h"
+#include "quorate/result.h"
 
 namespace paxos::detail {
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "paxos/options.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::detail {
 

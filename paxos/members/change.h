@@ -15,8 +15,8 @@
 #include "paxos/levels.h"
 #include "paxos/members/configuration.h"
 #include "paxos/reasons.h"
-#include "paxos/result.h"
 #include "paxos/time.h"
+#include "quorate/result.h"
 
 namespace paxos {
 

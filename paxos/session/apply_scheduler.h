@@ -19,7 +19,7 @@
 #include "paxos/session/living_sessions.h"
 #include "paxos/session/questions.h"
 #include "paxos/session/server.h"
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
 
 namespace paxos::detail {
 

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "paxos/disk_state.h"
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
 
 namespace paxos {
 

@@ -36,29 +36,11 @@
 
 #include "paxos/output.h"
 #include "paxos/session/command.h"
+#include "paxos/session/server_options.h"
 #include "paxos/session/table.h"
 #include "paxos/time.h"
 
 namespace paxos {
-
-struct SessionKeeperOptions {
-  // The longest that a keep-alive is gathered.
-  Duration renew_period_max = std::chrono::seconds{1};
-
-  // Sessions in one Renew; more make several commands. An id takes at most 10 bytes, so this many
-  // fit a batch (ReplicaOptions::batch_bytes_max) of 256 KiB.
-  std::size_t sessions_per_renew_max = 16'384;
-
-  // Keep-alives that have no answer yet; more are answered kRetry at once.
-  std::size_t keep_alives_max = 400'000;
-
-  // Between two Ticks, so that ending many sessions leaves room for everyone else's commands
-  // (S26).
-  Duration tick_interval = std::chrono::milliseconds{10};
-
-  // After a command of ours was refused or lost, while still leading.
-  Duration retry_interval = std::chrono::milliseconds{50};
-};
 
 // Names a keep-alive; chosen by the caller, echoed in its answer.
 using KeepAliveTag = StrongId<struct KeepAliveTagTag>;

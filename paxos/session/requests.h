@@ -9,6 +9,7 @@
 
 #include "paxos/hash_index.h"
 #include "paxos/session/protocol.h"
+#include "paxos/session/server_options.h"
 #include "paxos/time.h"
 
 namespace paxos {
@@ -20,18 +21,6 @@ using ConnectionId = StrongId<struct ConnectionTag>;
 // Names a pending request of this process. One counter serves for all: towards the node the same
 // number is a ProposalId or a ReadId, towards the keeper a KeepAliveTag.
 using PendingId = StrongId<struct PendingTag>;
-
-struct RequestTableOptions {
-  // Pending requests of all connections, waiting calls included; more: kOverloaded. A pending
-  // request takes about 300 bytes. At least 2.
-  std::size_t requests_max = 262'144;
-  // Of one connection, so that no client can take all; a session's window is 1,024 calls. At
-  // least 2.
-  std::size_t requests_per_connection_max = 16'384;
-  // A quarter of both is kept from calls that wait, or they could keep out those that they wait
-  // for. One that would wait beyond is told kWaitsUnwatched; the state machine keeps it, and its
-  // client asks again.
-};
 
 // Who gets the answer.
 struct Asker {

@@ -34,31 +34,11 @@
 #include "paxos/session/leader_news.h"
 #include "paxos/session/pending_requests.h"
 #include "paxos/session/request_table.h"
+#include "paxos/session/server_options.h"
 #include "paxos/session/state_age.h"
 #include "paxos/session/table.h"
 
 namespace paxos {
-
-struct SessionServerOptions {
-  ReplicaOptions replica{};
-  SessionTableOptions sessions{};
-  SessionKeeperOptions keeper{};
-  RequestTableOptions requests{};
-  // Where clients reach the nodes, so that NotLeader can name the leader's address. May lack some.
-  // The addresses of members that have joined or moved come from the log.
-  std::map<NodeId, std::string> client_addresses{};
-  // If no client has asked a linearizable read for so long, the server asks one itself, to know the
-  // age of its state [R2]. It costs a round of heartbeats, and no write. While a quorum is up, ages
-  // then stay below about this time and one heartbeat. None: only the reads of clients tell the
-  // age.
-  std::optional<Duration> age_check_interval = std::chrono::seconds{1};
-  // For a Service: a leader whose state machine has been in one call, question or commit for so
-  // long hands over to a server that keeps up.
-  Duration machine_stall_max = std::chrono::seconds{10};
-
-  // The first option that makes no sense, and why.
-  [[nodiscard]] Status Validate() const;
-};
 
 // A CommandResult whose result is encoded: the bytes that the session table gave leave as they are.
 struct EncodedResult {

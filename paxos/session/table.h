@@ -49,47 +49,11 @@
 #include "paxos/session/command.h"
 #include "paxos/session/kept_events.h"
 #include "paxos/session/seen_calls.h"
+#include "paxos/session/server_options.h"
 #include "paxos/session/state_machine.h"
 #include "paxos/time.h"
 
 namespace paxos {
-
-// The same on every node of a cluster: they decide what commands do.
-struct SessionTableOptions {
-  ClockDrift drift{};
-
-  // A TTL below the floor is raised to it, above the cap lowered; the reply says so (S17).
-  // The floor must leave room for an election and a renewal round.
-  std::chrono::milliseconds ttl_min{1000};
-  std::chrono::milliseconds ttl_max{24 * 60 * 60 * 1000};
-
-  // More: kTableFull. An idle session takes about 300 bytes.
-  std::size_t sessions_max = 200'000;
-
-  // How far a Call's seq may be above answered_below; more: kSeqTooFar. A Cancel has twice the
-  // room, so that a session whose calls all wait can still withdraw them. Waits that are named
-  // below answered_below do not count: they must never keep a session from giving back what others
-  // wait for. How many calls may wait is for the machine inside to bound.
-  std::uint64_t calls_per_session_max = 1024;
-
-  // Replies kept for one session, in bytes; with as much or more, new calls get kSeqTooFar.
-  std::size_t reply_bytes_per_session_max = 1024 * 1024;
-  // Of all sessions; with as much or more, sessions above their share (this / sessions_max) get
-  // kSeqTooFar until they say what was answered. The others never notice.
-  std::size_t reply_bytes_max = std::size_t{1} << 30;
-
-  // Sessions that one Tick ends at most; and it ends no further one when those that it ends weigh
-  // this much (SessionStateMachine::WeightOf). The others wait for the next.
-  std::size_t ends_per_tick_max = 500;
-  std::size_t weight_per_tick_max = 2000;
-
-  // The newest events that are kept for subscribers, in encoded bytes [E1]. Whoever lags by more is
-  // told so. A machine on disk writes all of them at each checkpoint.
-  std::size_t event_bytes_max = 1024 * 1024;
-
-  // The first option that makes no sense, and why.
-  [[nodiscard]] Status Validate() const;
-};
 
 namespace detail {
 class LivingSessions;

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "paxos/random.h"
-#include "paxos/result.h"
 #include "paxos/snapshots/snapshot.h"
+#include "quorate/result.h"
 
 namespace paxos {
 

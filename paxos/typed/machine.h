@@ -1,5 +1,5 @@
 // Makes a ServiceMachine of a class that takes and returns structs. docs/embed/guide.md explains
-// it, and net/service/typed_client.h calls it.
+// it, and quorate/typed.h calls it.
 //
 //   struct Counter {
 //     using Call = int;                      // or a std::variant, with an Apply for each type
@@ -11,7 +11,7 @@
 //   };
 //   Service::Start(options, std::make_unique<paxos::Typed<Counter>>());
 //
-// The rules of paxos/session/service_machine.h hold. The state is what `serialize` names, and is
+// The rules of quorate/machine.h hold. The state is what `serialize` names, and is
 // restored into a default-constructed object. A class that derives from DiskState has its state in
 // that database instead. Append new types to a variant, and never reorder it.
 //
@@ -35,10 +35,10 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/session/service_machine.h"
 #include "paxos/typed/calls.h"
 #include "paxos/typed/hooks.h"
 #include "paxos/typed/state_archive.h"
+#include "quorate/machine.h"
 
 namespace paxos {
 

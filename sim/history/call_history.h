@@ -20,8 +20,8 @@
 #include <string>
 #include <vector>
 
-#include "paxos/result.h"
 #include "paxos/session/state_machine.h"
+#include "quorate/result.h"
 #include "sim/world/true_time.h"
 
 namespace paxos::sim {

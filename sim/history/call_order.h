@@ -12,7 +12,7 @@
 #include <memory>
 #include <string>
 
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
 #include "sim/history/call_history.h"
 #include "sim/judges/linearizability.h"
 

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "paxos/codec/archive.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "sim/world/true_time.h"
 
 namespace paxos::sim {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "paxos/disk_state.h"
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
 #include "sim/machine/slice_judge.h"
 
 namespace paxos::sim::detail {

@@ -16,7 +16,7 @@
 #include <utility>
 
 #include "paxos/random.h"
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
 
 namespace paxos::sim {
 

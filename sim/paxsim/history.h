@@ -3,7 +3,7 @@
 
 #include <istream>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "sim/judges/history.h"
 
 namespace paxos::sim {

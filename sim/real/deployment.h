@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "paxos/result.h"
 #include "paxos/verdict.h"
+#include "quorate/result.h"
 #include "sim/judges/history.h"
 #include "sim/real/world.h"
 

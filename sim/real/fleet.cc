@@ -6,7 +6,7 @@
 //   RETIRED  a host has answered a user that is retired
 #include <thread>
 
-#include "net/service/admin.h"
+#include "quorate/admin.h"
 #include "sim/real/hosts.h"
 #include "sim/real/supervisor.h"
 

@@ -2,7 +2,7 @@
 
 #include <thread>
 
-#include "net/service/groups_client.h"
+#include "quorate/host.h"
 #include "sim/real/os/memory.h"
 #include "sim/real/supervisor.h"
 #include "sim/real/verdict_judge.h"

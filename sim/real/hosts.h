@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "net/service/certificates.h"
-#include "net/service/host.h"
+#include "quorate/host.h"
 #include "sim/real/machine_deployment.h"
 
 namespace paxos::sim::real {

@@ -6,9 +6,9 @@
 #include <latch>
 #include <thread>
 
-#include "net/service/admin.h"
 #include "net/service/certificates.h"
 #include "net/service/names.h"
+#include "quorate/admin.h"
 #include "sim/audit/mistakes.h"
 #include "sim/machine/folders.h"
 #include "sim/real/client_pace.h"

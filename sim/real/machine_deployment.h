@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
-#include "net/service/admin_client.h"
-#include "net/service/client.h"
+#include "quorate/admin.h"
+#include "quorate/client.h"
 #include "sim/machine/machine.h"
 #include "sim/real/call_judge.h"
 #include "sim/real/deployment.h"

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
 #include "sim/real/call_judge.h"
 
 namespace paxos::sim::real {

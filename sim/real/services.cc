@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "net/service/certificates.h"
-#include "net/service/service.h"
+#include "quorate/service.h"
 #include "sim/real/machine_deployment.h"
 #include "sim/real/supervisor.h"
 #include "sim/real/verdict_judge.h"

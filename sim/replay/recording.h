@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "sim/world/spectator.h"
 
 namespace paxos::sim {

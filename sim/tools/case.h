@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "sim/replay/retelling.h"
 #include "sim/tools/run.h"
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "sim/tools/run.h"
 #include "sim/tools/shrink.h"
 #include "sim/tools/workloads.h"

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "sim/judges/marks.h"
 #include "sim/tools/run.h"
 

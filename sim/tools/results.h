@@ -16,7 +16,7 @@
 #include <string>
 #include <string_view>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "sim/judges/marks.h"
 #include "sim/tools/run.h"
 

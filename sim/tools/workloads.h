@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
 #include "sim/faults/swarm.h"
 #include "sim/judges/marks.h"
 #include "sim/program.h"

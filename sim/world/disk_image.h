@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "paxos/core/record.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::sim {
 

@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::storage {
 

@@ -19,7 +19,7 @@
 #include <cstdint>
 #include <string>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "storage/files/file_system.h"
 #include "storage/storage_options.h"
 

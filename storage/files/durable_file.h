@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "storage/files/file_system.h"
 
 namespace paxos::storage {

@@ -2,7 +2,7 @@
 
 #include <cerrno>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::storage {
 

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::storage {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "storage/files/file_system.h"
 
 namespace paxos::storage::detail {

@@ -16,7 +16,7 @@
 #include "paxos/core/log_state.h"
 #include "paxos/core/numbered_batch.h"
 #include "paxos/core/record.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "storage/log/keys.h"
 #include "storage/log/log_recovery.h"
 #include "storage/log/mending.h"

@@ -7,7 +7,7 @@
 
 #include "paxos/core/log_state.h"
 #include "paxos/core/record.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "storage/seal.h"
 #include "storage/storage_options.h"
 

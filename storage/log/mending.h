@@ -19,7 +19,7 @@
 #include <string_view>
 
 #include "paxos/core/log_state.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "storage/files/file_system.h"
 
 namespace paxos::storage::detail {

@@ -20,8 +20,8 @@
 #include <set>
 #include <string>
 
-#include "paxos/result.h"
 #include "paxos/threads.h"
+#include "quorate/result.h"
 
 namespace paxos::storage::detail {
 

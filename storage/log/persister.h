@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "storage/log/leveldb_log.h"
 #include "storage/post.h"
 #include "storage/worker.h"

@@ -19,9 +19,9 @@
 #include <string>
 #include <string_view>
 
-#include "paxos/result.h"
 #include "paxos/snapshots/snapshot.h"
 #include "paxos/state_source.h"
+#include "quorate/result.h"
 #include "storage/files/file_system.h"
 
 namespace paxos::storage {

@@ -16,8 +16,8 @@
 #include <string>
 
 #include "paxos/frozen_state.h"
-#include "paxos/result.h"
 #include "paxos/snapshots/snapshot.h"
+#include "quorate/result.h"
 #include "storage/files/file_system.h"
 #include "storage/snapshots/snapshot_file.h"
 

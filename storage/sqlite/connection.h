@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "storage/sqlite/checked_vfs.h"
 #include "storage/sqlite/files.h"
 #include "storage/sqlite/forbidden_words.h"

@@ -24,7 +24,7 @@
 
 #include "paxos/codec/archive.h"
 #include "paxos/codec/crc32c.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::storage::detail {
 

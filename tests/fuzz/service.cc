@@ -1,6 +1,6 @@
 // The protocol between a Service and its clients. An input is a series of messages, each after a
 // byte with its length.
-#include "net/service/service.h"
+#include "quorate/service.h"
 
 #include <cstdlib>
 #include <filesystem>

@@ -14,9 +14,8 @@
 
 #include "ledger.h"  // without a folder, since the tree of a release lacks it
 #include "net/service/certificates.h"
-#include "net/service/host.h"
-#if __has_include("net/service/groups_client.h")
-#include "net/service/groups_client.h"
+#include "quorate/host.h"
+#if __has_include("quorate/host.h")
 #define QUORATE_HAS_TRUNKS
 #endif
 

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "paxos/codec/archive.h"
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
 
 namespace paxos {
 

@@ -5,10 +5,8 @@
 #include <csignal>
 #include <thread>
 
-#include "net/service/admin.h"
-#include "net/service/admin_client.h"
-#include "net/service/groups_client.h"
-#include "net/service/host.h"
+#include "quorate/admin.h"
+#include "quorate/host.h"
 #include "sim/real/os/socket.h"
 #include "tests/realsim/scene.h"
 

@@ -1,9 +1,9 @@
 // Functions that return errors do so too if the process runs out of descriptors, at any step.
 #include "lockservice/client/members_io.h"
 #include "lockservice/client/session_io.h"
-#include "net/service/admin.h"
-#include "net/service/client.h"
-#include "net/service/groups_client.h"
+#include "quorate/admin.h"
+#include "quorate/client.h"
+#include "quorate/host.h"
 #include "tests/realsim/scene.h"
 
 namespace paxos::sim::os::shortage_test {

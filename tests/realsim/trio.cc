@@ -11,8 +11,8 @@
 
 #include "lockservice/lockd/lockd.h"
 #include "net/clients/splice.h"
-#include "net/service/service.h"
 #include "net/socket.h"
+#include "quorate/service.h"
 #include "sim/real/os/socket.h"
 
 namespace paxos::sim::os {

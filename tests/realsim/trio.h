@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "lockservice/client/session_io.h"
-#include "net/service/client.h"
+#include "quorate/client.h"
 #include "tests/realsim/scene.h"
 
 namespace paxos::sim::os {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "paxos/result.h"
 #include "paxos/types.h"
+#include "quorate/result.h"
 #include "tests/rig/disk_faults.h"
 #include "tests/rig/process.h"
 

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "paxos/codec/archive.h"
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
 
 // A put, or with `expected` a compare-and-swap. A key that was never written has the value "".
 struct Write {

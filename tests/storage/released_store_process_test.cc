@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "net/service/service.h"
+#include "quorate/service.h"
 #include "test_paths.h"
 #include "tests/rig/free_ports.h"
 #include "tests/rig/process.h"

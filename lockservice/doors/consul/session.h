@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "lockservice/objects/lease.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice::doors::consul {
 

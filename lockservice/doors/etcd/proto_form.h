@@ -10,7 +10,7 @@
 
 #include "lockservice/doors/etcd/messages.h"
 #include "lockservice/doors/http/json_object.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice::doors::etcd {
 

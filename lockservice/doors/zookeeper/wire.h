@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice::doors::zookeeper {
 

@@ -7,8 +7,8 @@
 #include "lockservice/lockctl/lockctl.h"
 #include "net/runtime.h"
 #include "net/service/admin/download.h"
-#include "paxos/result.h"
 #include "paxos/snapshots/snapshot.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

@@ -14,7 +14,7 @@
 
 #include "lockservice/lockctl/keeper/family.h"
 #include "lockservice/lockctl/keeper/terminal.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

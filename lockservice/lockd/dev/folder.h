@@ -13,7 +13,7 @@
 
 #include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/lockd/dev/ports.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice::dev {
 

@@ -7,7 +7,7 @@
 
 #include "lockservice/lockd/lockd.h"
 #include "net/address.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice::dev {
 

@@ -10,7 +10,7 @@
 
 #include "lockservice/lockd/dev/folder.h"
 #include "lockservice/lockd/dev/ports.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice::dev {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "lockservice/cluster_file/cluster_file.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

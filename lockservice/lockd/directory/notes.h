@@ -12,7 +12,7 @@
 #include <string>
 
 #include "lockservice/cluster_file/cluster_file.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

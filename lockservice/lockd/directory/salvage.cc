@@ -53,7 +53,7 @@ ExitCode Salvage(const SalvageFlags& flags) {
     return Complain({ErrorCode::kForeign,
                      flags.directory +
                          " belongs to a program that embeds the library, and only that program "
-                         "can read its state: let it call Salvage (net/service/admin.h)"});
+                         "can read its state: let it call Salvage (quorate/admin.h)"});
   }
   const paxos::Result<JoinFile> joined = ReadJoinFile(JoinedPath(flags.directory));
   const auto info = paxos::service::detail::SalvageInto(

@@ -15,7 +15,7 @@
 
 #include "lockservice/lockd/new_disk.h"
 #include "lockservice/lockd/run_plan.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice {
 

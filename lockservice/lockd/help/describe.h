@@ -7,6 +7,7 @@
 
 #include "cli/description.h"
 #include "lockservice/roff.h"
+#include "quorate/version.h"
 
 namespace lockservice {
 
@@ -47,7 +48,7 @@ inline ProgramDescription DescriptionOf(const CLI::App& app) {
                .help = "a server of Quorate's lock service",
                .options = OptionsOf(app),
                .footer = app.get_footer()},
-      .version = QUORATE_VERSION,
+      .version = QUORATE_VERSION_TEXT,
       .see_also =
           ".BR lockctl (1),\n" + RoffText("/usr/share/doc/quorate-lockd/docs/operate/install.md")};
   for (const CLI::App* command : app.get_subcommands({})) {

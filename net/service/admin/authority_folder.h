@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "net/tls/authority.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::service::detail {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "net/peers/dial.h"
-#include "paxos/result.h"
 #include "paxos/snapshots/snapshot.h"
+#include "quorate/result.h"
 #include "storage/files/file_system.h"
 
 namespace paxos::service::detail {

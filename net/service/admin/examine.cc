@@ -3,12 +3,12 @@
 #include <mutex>
 #include <utility>
 
-#include "net/service/admin.h"
 #include "net/service/admin/directory_facts.h"
 #include "net/service/admin/in_sessions.h"
 #include "net/service/admin/stored_state.h"
 #include "net/service/names.h"
 #include "net/service/server/setup.h"
+#include "quorate/admin.h"
 #include "storage/files/directory_lock.h"
 #include "storage/witness.h"
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <utility>
 
-#include "net/service/options.h"
 #include "net/service/server/server.h"
 #include "net/service/server/watched_machine.h"
+#include "quorate/options.h"
 
 namespace paxos::service::detail {
 

@@ -7,9 +7,9 @@
 #include <optional>
 #include <string>
 
-#include "net/service/admin.h"
 #include "paxos/members/genesis.h"
 #include "paxos/state_machine.h"
+#include "quorate/admin.h"
 
 namespace paxos::service::detail {
 

@@ -7,7 +7,7 @@
 
 #include <string>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "storage/anchor.h"
 #include "storage/files/file_system.h"
 #include "storage/identity.h"

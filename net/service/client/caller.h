@@ -15,10 +15,10 @@
 #include "net/service/client/call_errors.h"
 #include "net/service/client/service_connection.h"
 #include "net/service/future.h"
-#include "net/service/options.h"
 #include "net/service/protocol.h"
 #include "paxos/session/ascending_map.h"
 #include "paxos/session/client.h"
+#include "quorate/options.h"
 
 namespace paxos::service {
 

@@ -10,9 +10,9 @@
 
 #include "net/clients/leader_connection.h"
 #include "net/service/client/near_port.h"
-#include "net/service/options.h"
 #include "net/tls/tls.h"
 #include "paxos/session/client.h"
+#include "quorate/options.h"
 
 namespace paxos::service::detail {
 

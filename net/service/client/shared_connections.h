@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "net/service/options.h"
 #include "net/tls/tls.h"
 #include "net/trunk/trunks.h"
+#include "quorate/options.h"
 
 namespace paxos::service::detail {
 

@@ -10,18 +10,18 @@
 #include <string>
 #include <vector>
 
-#include "net/service/certificates.h"
-#include "net/service/service.h"
-#include "paxos/codec/archive.h"
+#include "quorate/admin.h"
+#include "quorate/machine.h"
+#include "quorate/service.h"
 
 namespace {
 
-using paxos::Result;
-using paxos::Status;
-using paxos::service::Client;
-using paxos::service::Holder;
-using paxos::service::Service;
-using paxos::service::ServiceOptions;
+using quorate::Client;
+using quorate::Holder;
+using quorate::Result;
+using quorate::Service;
+using quorate::ServiceOptions;
+using quorate::Status;
 
 void OrExit(const Status& status) {
   if (status.ok()) return;
@@ -35,9 +35,9 @@ T OrExit(Result<T> result) {
   return *std::move(result);
 }
 
-class Counter : public paxos::ServiceMachine {
+class Counter : public quorate::ServiceMachine {
  public:
-  paxos::CallOutcome Apply(const paxos::CallContext& context, std::string_view call) override {
+  quorate::CallOutcome Apply(const quorate::CallContext& context, std::string_view call) override {
     if (call == "add") return {std::to_string(++sum_)};
     if (call == "double" && context.levels.machine >= 2) return {std::to_string(sum_ *= 2)};
     return {"unknown call"};
@@ -45,9 +45,9 @@ class Counter : public paxos::ServiceMachine {
   [[nodiscard]] std::string Answer(std::string_view /*question*/) const override {
     return std::to_string(sum_);
   }
-  [[nodiscard]] std::string Snapshot() const override { return paxos::Encode(sum_); }
+  [[nodiscard]] std::string Snapshot() const override { return quorate::Encode(sum_); }
   Status Restore(std::string_view snapshot) override {
-    const Result<std::uint64_t> sum = paxos::Decode<std::uint64_t>(snapshot);
+    const Result<std::uint64_t> sum = quorate::Decode<std::uint64_t>(snapshot);
     if (!sum) return sum.error();
     sum_ = *sum;
     return Status::Ok();
@@ -59,11 +59,11 @@ class Counter : public paxos::ServiceMachine {
 
 std::string Certify(const std::string& folder, Holder holder, const std::string& name) {
   std::string tls = folder + "/tls/" + name;
-  OrExit(paxos::service::IssueCertificate({.authority = folder + "/authority",
-                                           .cluster = "counter",
-                                           .holder = holder,
-                                           .name = name,
-                                           .folder = tls}));
+  OrExit(quorate::IssueCertificate({.authority = folder + "/authority",
+                                    .cluster = "counter",
+                                    .holder = holder,
+                                    .name = name,
+                                    .folder = tls}));
   return tls;
 }
 
@@ -118,8 +118,7 @@ void Tour(const std::string& folder, const std::vector<std::string>& ports) {
   services.erase("c");  // its disk has died
   const ServiceOptions fresh{
       .directory = folder + "/d", .tls = Certify(folder, Holder::kJoiner, "d"), .machine_level = 2};
-  const paxos::service::Joining joining{
-      .self = server("d", 2), .servers = addresses, .replaces = "c"};
+  const quorate::Joining joining{.self = server("d", 2), .servers = addresses, .replaces = "c"};
   services["d"] = OrExit(Service::Join(fresh, joining, std::make_unique<Counter>()));
 
   std::cout << OrExit(client->Remove("a").get()) << "\n";

@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "net/service/admin_client.h"
+#include "quorate/admin.h"
 
 namespace paxos::service::detail {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <set>
 
-#include "net/service/admin.h"
 #include "net/service/fleet/mismatches.h"
 #include "net/service/host/directory.h"
+#include "quorate/admin.h"
 
 namespace paxos::service::detail {
 namespace {

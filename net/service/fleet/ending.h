@@ -5,8 +5,8 @@
 #include <functional>
 #include <string>
 
-#include "net/service/admin_client.h"
 #include "net/service/fleet/surveyor.h"
+#include "quorate/admin.h"
 
 namespace paxos::service::detail {
 

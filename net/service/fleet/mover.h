@@ -13,8 +13,8 @@
 #include <optional>
 #include <string>
 
-#include "net/service/admin_client.h"
 #include "net/service/fleet/surveyor.h"
+#include "quorate/admin.h"
 
 namespace paxos::service::detail {
 

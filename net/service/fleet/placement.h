@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "net/service/admin_client.h"
+#include "quorate/admin.h"
 
 namespace paxos::service::detail {
 

@@ -6,8 +6,8 @@
 //   4. found the new ones, and wait       they enter the register
 #pragma once
 
-#include "net/service/admin_client.h"
 #include "net/service/fleet/surveyor.h"
+#include "quorate/admin.h"
 
 namespace paxos::service::detail {
 

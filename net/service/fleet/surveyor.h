@@ -11,7 +11,7 @@
 
 #include "net/service/fleet/host_link.h"
 #include "net/service/fleet/search.h"
-#include "net/service/groups_client.h"
+#include "quorate/host.h"
 
 namespace paxos::service::detail {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "net/service/log.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::service::detail {
 

@@ -2,7 +2,7 @@
 // take another one's.
 #pragma once
 
-#include "net/service/host.h"
+#include "quorate/host.h"
 
 namespace paxos::service::detail {
 

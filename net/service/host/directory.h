@@ -19,8 +19,8 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/result.h"
 #include "paxos/threads.h"
+#include "quorate/result.h"
 #include "storage/files/directory_lock.h"
 
 namespace paxos::service::detail {

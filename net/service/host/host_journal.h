@@ -7,9 +7,9 @@
 #include <optional>
 #include <string>
 
-#include "net/service/host.h"
 #include "net/service/host/directory.h"
 #include "paxos/threads.h"
+#include "quorate/host.h"
 #include "storage/identity.h"
 #include "storage/journal/journal.h"
 

@@ -4,12 +4,12 @@
 #include <filesystem>
 #include <utility>
 
-#include "net/service/admin.h"
 #include "net/service/host/budgets.h"
 #include "net/service/names.h"
 #include "net/service/server/admission.h"
 #include "net/service/server/first_start.h"
 #include "net/service/server/setup.h"
+#include "quorate/admin.h"
 
 namespace paxos::service::detail {
 namespace {

@@ -4,11 +4,11 @@
 #include <thread>
 #include <utility>
 
-#include "net/service/admin.h"
 #include "net/service/names.h"
 #include "net/service/server/admission.h"
 #include "net/service/server/watched_machine.h"
 #include "paxos/health.h"
+#include "quorate/admin.h"
 #include "storage/making.h"
 
 namespace paxos::service::detail {

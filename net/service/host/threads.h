@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "net/service/admin/hang_watch.h"
-#include "net/service/host.h"
 #include "net/shared_reactor.h"
+#include "quorate/host.h"
 #include "storage/worker.h"
 
 namespace paxos::service::detail {

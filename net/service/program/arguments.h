@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::cli {
 

@@ -1,7 +1,7 @@
 // How our programs end: sysexits(3), so that scripts and cron can tell what to do.
 #pragma once
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::cli {
 

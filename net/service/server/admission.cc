@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "net/service/admin.h"
 #include "net/service/client/inquiries.h"
 #include "net/service/names.h"
 #include "net/service/server/call_size.h"
 #include "net/service/server/history.h"
 #include "net/service/server/server.h"
+#include "quorate/admin.h"
 #include "storage/making.h"
 
 namespace paxos::service {

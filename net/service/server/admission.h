@@ -1,9 +1,9 @@
 // How a server gets its data directory: as a founder, or from a running cluster.
 #pragma once
 
-#include "net/service/options.h"
 #include "net/service/server/setup.h"
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
+#include "quorate/options.h"
 
 namespace paxos::service {
 

@@ -5,10 +5,10 @@
 #include <map>
 #include <memory>
 
-#include "net/service/options.h"
 #include "net/service/server/setup.h"
 #include "net/service/shell.h"
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
+#include "quorate/options.h"
 
 namespace paxos::service::detail {
 

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "net/service/options.h"
+#include "quorate/options.h"
 
 namespace paxos::service::detail {
 

@@ -14,7 +14,7 @@
 #include <utility>
 
 #include "net/service/log.h"
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
 #include "storage/files/replace_file.h"
 
 namespace paxos::service::detail {

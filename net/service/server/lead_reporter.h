@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "net/service/epoch.h"
-#include "net/service/options.h"
+#include "quorate/options.h"
 
 namespace paxos::service::detail {
 

@@ -5,9 +5,9 @@
 #include <string>
 
 #include "net/address.h"
-#include "net/service/options.h"
 #include "net/service/server/setup.h"
 #include "net/tls/tls.h"
+#include "quorate/options.h"
 
 namespace paxos::service {
 

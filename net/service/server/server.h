@@ -6,7 +6,6 @@
 #include <functional>
 #include <memory>
 
-#include "net/service/options.h"
 #include "net/service/protocol.h"
 #include "net/service/server/assembly.h"
 #include "net/service/server/client_ports.h"
@@ -22,8 +21,9 @@
 #include "net/service/shell.h"
 #include "net/tls/tls.h"
 #include "paxos/session/apply_scheduler.h"
-#include "paxos/session/service_machine.h"
 #include "paxos/session/subscriptions.h"
+#include "quorate/machine.h"
+#include "quorate/options.h"
 
 namespace paxos::service {
 

@@ -15,8 +15,8 @@
 #include <thread>
 
 #include "net/loop.h"
-#include "net/service/options.h"
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
+#include "quorate/options.h"
 #include "storage/worker.h"
 
 namespace paxos::service::detail {

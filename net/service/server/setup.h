@@ -11,7 +11,7 @@
 #include "net/service/epoch.h"
 #include "paxos/members/configuration.h"
 #include "paxos/members/genesis.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "storage/identity.h"
 
 namespace paxos::service {

@@ -10,7 +10,7 @@
 #include "net/service/admin/hang_watch.h"
 #include "net/service/log.h"
 #include "net/service/server/history.h"
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
 
 namespace paxos::service {
 

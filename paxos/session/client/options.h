@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "paxos/result.h"
 #include "paxos/time.h"
+#include "quorate/result.h"
 
 namespace paxos {
 

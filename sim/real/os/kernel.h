@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "sim/real/os/network.h"
 #include "sim/real/os/processes.h"
 #include "sim/real/os/scheduler.h"

@@ -9,6 +9,7 @@
 #include <boost/asio/use_future.hpp>
 
 #include "lockservice/client/async_io.h"
+#include "quorate/asio.h"
 #include "tests/lockservice/client/sessions_fixture.h"
 
 namespace lockservice::client_async_test {

@@ -44,7 +44,7 @@ TEST_F(LockdCommandLineTest, HelpIsNoError) {
 TEST_F(LockdCommandLineTest, SaysItsVersion) {
   const Ended version = Lockd({"--version"});
   EXPECT_EQ(version.exit_code, 0);
-  EXPECT_EQ(version.out.find("lockd 0.5.0 (commit "), 0U) << version.out;
+  EXPECT_EQ(version.out.find("lockd 0.6.0 (commit "), 0U) << version.out;
 }
 
 TEST_F(LockdCommandLineTest, UsageErrors) {

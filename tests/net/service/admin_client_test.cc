@@ -1,7 +1,7 @@
 #include <fstream>
 
-#include "net/service/admin.h"
 #include "net/service/names.h"
+#include "quorate/admin.h"
 #include "tests/net/service/fleet.h"
 
 namespace paxos::service::admin_client_test {

@@ -1,7 +1,8 @@
 #include <boost/asio/use_future.hpp>
 
 #include "net/service/certificates.h"
-#include "net/service/subscription.h"
+#include "quorate/asio.h"
+#include "quorate/client.h"
 #include "tests/net/service/desk.h"
 
 namespace paxos::service::being_told_test {

@@ -10,7 +10,7 @@
 #include <thread>
 #include <vector>
 
-#include "net/service/service.h"
+#include "quorate/service.h"
 #include "tests/rig/free_ports.h"
 #include "tests/storage/temp_directory.h"
 

@@ -1,8 +1,8 @@
 // Services with a typed machine that has waiting calls and events.
 #pragma once
 
-#include "net/service/typed_client.h"
 #include "paxos/typed/machine.h"
+#include "quorate/typed.h"
 #include "tests/net/service/cluster.h"
 
 namespace paxos::service {

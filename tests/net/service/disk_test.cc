@@ -1,7 +1,7 @@
 #include <atomic>
 
-#include "net/service/admin.h"
 #include "paxos/session/disk_machine.h"
+#include "quorate/admin.h"
 #include "storage/sqlite_state.h"
 #include "tests/net/service/cluster.h"
 #include "tests/storage/spoiling.h"

@@ -1,8 +1,8 @@
 // F1, C4: what real servers do with a state that cannot be saved or compared, and with a backup
 // that cannot be loaded.
-#include "net/service/admin.h"
-#include "net/service/typed_client.h"
 #include "paxos/typed/machine.h"
+#include "quorate/admin.h"
+#include "quorate/typed.h"
 #include "storage/sqlite_state.h"
 #include "tests/net/service/cluster.h"
 

@@ -1,10 +1,10 @@
 // What the examples wrote when their formats were new, and in each release from 0.3 on.
-#include "net/service/admin.h"
 #include "net/service/examples/jobs/jobs.h"
 #include "net/service/examples/store/store.h"
-#include "net/service/host.h"
-#include "net/service/subscription.h"
-#include "net/service/typed_client.h"
+#include "quorate/admin.h"
+#include "quorate/client.h"
+#include "quorate/host.h"
+#include "quorate/typed.h"
 #include "test_paths.h"
 #include "tests/net/service/cluster.h"
 

@@ -1,9 +1,8 @@
-#include "net/service/groups_client.h"
-
 #include <future>
 
-#include "net/service/admin.h"
-#include "net/service/subscription.h"
+#include "quorate/admin.h"
+#include "quorate/client.h"
+#include "quorate/host.h"
 #include "tests/net/service/desk.h"
 #include "tests/net/service/hosts.h"
 

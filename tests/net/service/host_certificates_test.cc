@@ -1,7 +1,7 @@
-#include "net/service/admin.h"
-#include "net/service/groups_client.h"
 #include "net/service/server/setup.h"
 #include "net/tls/certified.h"
+#include "quorate/admin.h"
+#include "quorate/host.h"
 #include "storage/seal.h"
 #include "tests/net/service/hosts.h"
 

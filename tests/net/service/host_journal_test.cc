@@ -2,7 +2,7 @@
 
 #include <fstream>
 
-#include "net/service/admin.h"
+#include "quorate/admin.h"
 #include "storage/data_directory.h"
 #include "storage/witness.h"
 #include "tests/net/service/hosts.h"

@@ -1,4 +1,4 @@
-#include "net/service/host.h"
+#include "quorate/host.h"
 
 #include <sys/resource.h>
 #include <unistd.h>
@@ -8,10 +8,9 @@
 #include <fstream>
 #include <future>
 
-#include "net/service/admin.h"
 #include "net/service/certificates.h"
-#include "net/service/groups_client.h"
 #include "net/service/names.h"
+#include "quorate/admin.h"
 #include "tests/net/service/hosts.h"
 
 namespace paxos::service::host_test {

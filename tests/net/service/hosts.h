@@ -2,7 +2,7 @@
 #pragma once
 
 #include "net/service/certificates.h"
-#include "net/service/host.h"
+#include "quorate/host.h"
 #include "tests/net/service/cluster.h"
 
 namespace paxos::service {

@@ -10,7 +10,7 @@
 #include <future>
 #include <set>
 
-#include "net/service/host.h"
+#include "quorate/host.h"
 #include "tests/net/service/cluster.h"
 #include "tests/net/service/notebooks.h"
 

@@ -1,8 +1,8 @@
 // M2: the voters a, b and c, and the read replica d.
 #include <future>
 
-#include "net/service/admin.h"
-#include "net/service/subscription.h"
+#include "quorate/admin.h"
+#include "quorate/client.h"
 #include "tests/net/service/desk.h"
 
 namespace paxos::service::read_replica_test {

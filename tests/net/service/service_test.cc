@@ -1,4 +1,4 @@
-#include "net/service/service.h"
+#include "quorate/service.h"
 
 #include <filesystem>
 #include <set>

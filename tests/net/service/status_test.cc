@@ -2,12 +2,11 @@
 #include <fstream>
 
 #include "net/client_budget.h"
-#include "net/service/admin.h"
 #include "net/service/admin/authority_folder.h"
-#include "net/service/admin_client.h"
 #include "net/service/server/setup.h"
 #include "net/streams/listening_socket.h"
 #include "paxos/status_fields.h"
+#include "quorate/admin.h"
 #include "tests/net/service/hosts.h"
 
 namespace paxos::service::status_test {

@@ -4,8 +4,8 @@
 #include "net/server_connection.h"
 #include "net/service/certificates.h"
 #include "net/service/protocol.h"
-#include "net/service/subscription.h"
 #include "net/tls/tls.h"
+#include "quorate/client.h"
 #include "tests/net/service/desk.h"
 
 namespace paxos::service::strangers_test {

@@ -1,5 +1,5 @@
-#include "net/service/admin.h"
 #include "net/service/server/admission.h"
+#include "quorate/admin.h"
 #include "tests/net/service/fleet.h"
 
 namespace paxos::service::supervisor_test {

@@ -8,7 +8,8 @@
 #include <boost/asio/strand.hpp>
 #include <boost/asio/use_future.hpp>
 
-#include "net/service/subscription.h"
+#include "quorate/asio.h"
+#include "quorate/client.h"
 #include "tests/net/service/desk.h"
 
 namespace paxos::service::service_tokens_test {

@@ -1,8 +1,8 @@
 // A server's directory, and its peers, meet another program.
-#include "net/service/admin.h"
 #include "net/service/server/history.h"
-#include "net/service/typed_client.h"
 #include "paxos/typed/machine.h"
+#include "quorate/admin.h"
+#include "quorate/typed.h"
 #include "storage/sqlite_state.h"
 #include "tests/net/service/cluster.h"
 

@@ -3,7 +3,7 @@
 
 #include <fstream>
 
-#include "net/service/admin.h"
+#include "quorate/admin.h"
 #include "tests/net/service/cluster.h"
 
 namespace paxos::service::verdict_test {

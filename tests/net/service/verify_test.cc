@@ -1,8 +1,8 @@
 // C4: Verify, with real servers.
 #include <atomic>
 
-#include "net/service/admin.h"
 #include "paxos/session/disk_machine.h"
+#include "quorate/admin.h"
 #include "storage/sqlite_state.h"
 #include "tests/net/service/cluster.h"
 

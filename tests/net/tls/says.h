@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace paxos::net {
 

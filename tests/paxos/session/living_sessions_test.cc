@@ -5,7 +5,7 @@
 #include <deque>
 
 #include "paxos/random.h"
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
 
 namespace paxos::living_sessions_test {
 namespace {

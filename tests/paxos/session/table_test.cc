@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "paxos/random.h"
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
 #include "tests/paxos/parking.h"
 
 namespace paxos::session_table_test {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "tests/rig/lock_history.h"
 
 namespace rig {

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "paxos/result.h"
 #include "paxos/snapshots/snapshot.h"
 #include "paxos/types.h"
+#include "quorate/result.h"
 
 namespace rig {
 

@@ -6,8 +6,8 @@
 
 #include "net/address.h"
 #include "net/runtime.h"
-#include "paxos/result.h"
 #include "paxos/types.h"
+#include "quorate/result.h"
 
 namespace rig {
 

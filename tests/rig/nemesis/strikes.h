@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "net/runtime.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 #include "tests/rig/cluster.h"
 #include "tests/rig/load/watch.h"
 #include "tests/rig/nemesis/peer_proxy.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "lockservice/doors/redis/wire/resp_parser.h"
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace lockservice::doors::redis {
 

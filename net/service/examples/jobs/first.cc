@@ -3,15 +3,15 @@
 #include <iostream>
 
 #include "jobs.h"
-#include "net/service/service.h"
-#include "net/service/typed_client.h"
+#include "quorate/service.h"
+#include "quorate/typed.h"
 
-using namespace paxos::service;
+using namespace quorate;
 
-paxos::Status Run(int argc, char** argv) {
+quorate::Status Run(int argc, char** argv) {
   const ServiceOptions options{.directory = argc > 1 ? argv[1] : "", .stops_at_signals = true};
   if (argc > 2) return Service::Init(options, {"jobs", argv[2], {argv + 3, argv + argc}});
-  const auto service = Service::Start(options, std::make_unique<paxos::Typed<Jobs>>());
+  const auto service = Service::Start(options, std::make_unique<quorate::Typed<Jobs>>());
   if (!service) return service.error();
   const auto id = TypedClient<Jobs>(**service).Call(Put{"mail", "hello"}).get();
   std::cout << (id ? "job " + std::to_string(*id) : id.error().message()) << std::endl;
@@ -19,6 +19,6 @@ paxos::Status Run(int argc, char** argv) {
 }
 
 int main(int argc, char** argv) {
-  const paxos::Status status = Run(argc, argv);
+  const quorate::Status status = Run(argc, argv);
   return status.ok() ? 0 : (std::cerr << status.message() << "\n", 1);
 }

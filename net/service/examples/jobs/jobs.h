@@ -10,8 +10,8 @@
 #include <variant>
 #include <vector>
 
-#include "paxos/typed/machine.h"
-#include "storage/sqlite_state.h"
+#include "quorate/disk.h"
+#include "quorate/typed.h"
 
 // clang-format off
 struct Job {
@@ -47,7 +47,7 @@ struct Change {
 };
 // clang-format on
 
-class Jobs : public paxos::storage::SqliteState {
+class Jobs : public quorate::SqliteState {
  public:
   using Call = std::variant<Put, Take, Finish>;
   using Question = std::string;  // a queue
@@ -61,7 +61,7 @@ class Jobs : public paxos::storage::SqliteState {
     CREATE INDEX waiters_by_queue ON waiters(queue);
     CREATE INDEX waiters_by_call ON waiters(session, seq);)") {}
 
-  std::int64_t Apply(const Put& put, paxos::Context& context) {
+  std::int64_t Apply(const Put& put, quorate::Context& context) {
     const auto id = SelectOne<std::int64_t>(
         "INSERT INTO jobs(queue, attempt, body) VALUES (?, 0, ?) RETURNING id", put.queue,
         put.body);
@@ -70,14 +70,14 @@ class Jobs : public paxos::storage::SqliteState {
     return id.value_or(0);
   }
 
-  paxos::MayWait<Job> Apply(const Take& take, paxos::Context& context) {
+  quorate::MayWait<Job> Apply(const Take& take, quorate::Context& context) {
     if (std::optional<Job> job = Lease(take.queue, take.lease, context)) return *job;
     Run("INSERT INTO waiters(queue, lease, session, seq) VALUES (?, ?, ?, ?)", take.queue,
         take.lease, context.session, context.seq);
-    return paxos::kWaits;
+    return quorate::kWaits;
   }
 
-  bool Apply(const Finish& finish, paxos::Context& context) {
+  bool Apply(const Finish& finish, quorate::Context& context) {
     const auto queue = SelectOne<std::string>(
         "DELETE FROM jobs WHERE id = ? AND attempt = ? AND lease_end > ? RETURNING queue",
         finish.id, finish.attempt, context.log_time);
@@ -95,11 +95,11 @@ class Jobs : public paxos::storage::SqliteState {
   }
 
   // The timer: a lease ends by the log's time, and so at the same command on every server.
-  [[nodiscard]] std::optional<paxos::LogTime> NextTickDue() const {
-    return SelectOne<paxos::LogTime>(
+  [[nodiscard]] std::optional<quorate::LogTime> NextTickDue() const {
+    return SelectOne<quorate::LogTime>(
         "SELECT lease_end FROM jobs WHERE lease_end NOT NULL ORDER BY lease_end LIMIT 1");
   }
-  void OnTick(paxos::Context& context) {
+  void OnTick(quorate::Context& context) {
     for (const auto& [id, queue] : Select<std::int64_t, std::string>(
              "SELECT id, queue FROM jobs WHERE lease_end <= ? ORDER BY lease_end, id LIMIT 500",
              context.log_time)) {
@@ -123,14 +123,14 @@ class Jobs : public paxos::storage::SqliteState {
   }
 
   // A Take that is withdrawn, or whose client has gone, must not get a job.
-  void OnCancel(const paxos::CallKey& call, paxos::Context& /*context*/) { Forget(call); }
-  void OnSessionsEnd(const std::vector<paxos::SessionId>& ended, paxos::Context& /*context*/) {
-    for (const paxos::SessionId id : ended) Run("DELETE FROM waiters WHERE session = ?", id);
+  void OnCancel(const quorate::CallKey& call, quorate::Context& /*context*/) { Forget(call); }
+  void OnSessionsEnd(const std::vector<quorate::SessionId>& ended, quorate::Context& /*context*/) {
+    for (const quorate::SessionId id : ended) Run("DELETE FROM waiters WHERE session = ?", id);
   }
 
  private:
   std::optional<Job> Lease(const std::string& queue, std::chrono::milliseconds lease,
-                           paxos::Context& context) {
+                           quorate::Context& context) {
     lease = std::clamp<std::chrono::milliseconds>(lease, {}, std::chrono::hours{24});
     const auto row = SelectOne<std::int64_t, std::int64_t, std::string>(
         "UPDATE jobs SET attempt = attempt + 1, lease_end = ? WHERE id = (SELECT min(id) FROM jobs "
@@ -143,8 +143,8 @@ class Jobs : public paxos::storage::SqliteState {
   }
 
   // The late reply: a job has become ready, and goes to the Take that has waited longest.
-  void ServeWaiter(const std::string& queue, paxos::Context& context) {
-    const auto waiter = SelectOne<paxos::SessionId, std::uint64_t, std::chrono::milliseconds>(
+  void ServeWaiter(const std::string& queue, quorate::Context& context) {
+    const auto waiter = SelectOne<quorate::SessionId, std::uint64_t, std::chrono::milliseconds>(
         "SELECT session, seq, lease FROM waiters WHERE queue = ? ORDER BY place LIMIT 1", queue);
     if (!waiter) return;
     const auto& [session, seq, lease] = *waiter;
@@ -152,11 +152,11 @@ class Jobs : public paxos::storage::SqliteState {
     context.Reply<Job>({session, seq}, Lease(queue, lease, context).value_or(Job{}));
   }
 
-  void Forget(const paxos::CallKey& call) {
+  void Forget(const quorate::CallKey& call) {
     Run("DELETE FROM waiters WHERE session = ? AND seq = ?", call.session, call.seq);
   }
   static void Tell(const std::string& queue, std::int64_t id, const char* what,
-                   paxos::Context& context) {
+                   quorate::Context& context) {
     context.Emit(queue + "/", Change{id, what, std::string(context.user)});
   }
 };

@@ -11,17 +11,18 @@
 #include <vector>
 
 #include "jobs.h"
-#include "net/service/admin.h"
-#include "net/service/service.h"
-#include "net/service/subscription.h"
-#include "net/service/typed_client.h"
+#include "quorate/admin.h"
+#include "quorate/asio.h"
+#include "quorate/client.h"
+#include "quorate/service.h"
+#include "quorate/typed.h"
 
 namespace asio = boost::asio;
 using asio::use_awaitable;
-using paxos::Result;
-using paxos::Status;
-using paxos::service::Service;
-using Queue = paxos::service::TypedClient<Jobs>;
+using quorate::Result;
+using quorate::Service;
+using quorate::Status;
+using Queue = quorate::TypedClient<Jobs>;
 using Words = std::vector<std::string>;
 
 constexpr const char* kUsage = R"(usage: jobs COMMAND ...
@@ -50,8 +51,7 @@ asio::awaitable<Status> PutAll(Queue jobs, std::string queue, Words bodies) {
 asio::awaitable<Status> Work(Queue jobs, std::string queue) {
   const Take take{queue, std::chrono::seconds{30}};
   for (;;) {
-    const Result<Job> job =
-        co_await jobs.AsyncCall(take, paxos::service::kNoTimeLimit, use_awaitable);
+    const Result<Job> job = co_await jobs.AsyncCall(take, quorate::kNoTimeLimit, use_awaitable);
     if (!job && job.error().RetryCanHelp()) continue;  // a job that it has got unseen will expire
     if (!job) co_return job.error();
     std::cout << "job " << job->id << ", attempt " << job->attempt << ": " << job->body
@@ -65,11 +65,11 @@ asio::awaitable<Status> Work(Queue jobs, std::string queue) {
 asio::awaitable<Status> Feed(Queue jobs, std::string queue) {
   const auto now = co_await jobs.client().AsyncAskForEventPosition(use_awaitable);
   if (!now) co_return now.error();
-  paxos::service::Subscription changes(jobs.client(), queue + "/", *now);
+  quorate::Subscription changes(jobs.client(), queue + "/", *now);
   std::cerr << "following " << queue << "\n";
   for (;;) {
-    const Result<paxos::EmittedEvent> event = co_await changes.AsyncNext(use_awaitable);
-    const Result<Change> change = event ? paxos::DecodeValue<Change>(event->data) : event.error();
+    const Result<quorate::EmittedEvent> event = co_await changes.AsyncNext(use_awaitable);
+    const Result<Change> change = event ? quorate::DecodeValue<Change>(event->data) : event.error();
     if (!change) co_return change.error();
     std::cout << change->id << " " << change->what << std::endl;
   }
@@ -86,11 +86,11 @@ asio::awaitable<Status> Count(Queue jobs, std::string queue) {
 // Ctrl-C cancels the coroutine, which withdraws the call that it waits for.
 Status RunClient(const std::string& command, const Words& w) {
   if (command == "backup") {
-    const auto backup = paxos::service::Backup({.servers = w[0]}, w[1]);
+    const auto backup = quorate::Backup({.servers = w[0]}, w[1]);
     return backup ? Status::Ok() : backup.error();
   }
   asio::io_context io;
-  const auto client = paxos::service::Client::Make({.servers = w[0]});
+  const auto client = quorate::Client::Make({.servers = w[0]});
   if (!client) return client.error();
   const Queue jobs(**client);
   asio::cancellation_signal cancel;
@@ -100,7 +100,7 @@ Status RunClient(const std::string& command, const Words& w) {
   });
   Status outcome;
   const auto on_end = [&](const std::exception_ptr& cancelled, const Status& status) {
-    if (!cancelled && status.reason() != paxos::ErrorReason::kCancelled) outcome = status;
+    if (!cancelled && status.reason() != quorate::ErrorReason::kCancelled) outcome = status;
     signals.cancel();
   };
   const auto spawn = [&](asio::awaitable<Status> task) {
@@ -115,12 +115,12 @@ Status RunClient(const std::string& command, const Words& w) {
 }
 
 Status RunServer(const std::string& command, const Words& w) {
-  paxos::service::ServiceOptions options{.directory = w[0], .stops_at_signals = true};
+  quorate::ServiceOptions options{.directory = w[0], .stops_at_signals = true};
   options.on_lead = [](std::optional<std::uint64_t> fence) {
     std::cout << (fence ? "leading, fence " + std::to_string(*fence) : "not leading") << std::endl;
   };
   if (command == "init") return Service::Init(options, {"jobs", w[1], {w.begin() + 2, w.end()}});
-  auto machine = std::make_unique<paxos::Typed<Jobs>>();
+  auto machine = std::make_unique<quorate::Typed<Jobs>>();
   const auto service =
       command == "run"
           ? Service::Start(options, std::move(machine))

@@ -2,32 +2,35 @@
 #include <set>
 
 #include "jobs.h"
-#include "sim/machine/machine.h"
+#include "quorate/sim.h"
 
-using Machine = paxos::Typed<Jobs>;
+using Machine = quorate::Typed<Jobs>;
 
-static std::string Queue(paxos::Random& random) { return "q" + std::to_string(random.Below(2)); }
+static std::string Queue(quorate::Random& random) { return "q" + std::to_string(random.Below(2)); }
 
-static std::string Draw(paxos::Random& random) {
+static std::string Draw(quorate::Random& random) {
   const auto below = [&](std::uint64_t end) {
     return static_cast<std::int64_t>(random.Below(end));
   };
-  if (random.Chance(1, 8)) return paxos::EncodeCall<Jobs>(Put{Queue(random), "work"});
+  if (random.Chance(1, 8)) return quorate::EncodeCall<Jobs>(Put{Queue(random), "work"});
   if (random.Chance(1, 3))
-    return paxos::EncodeCall<Jobs>(Take{Queue(random), std::chrono::milliseconds(below(20'000))});
-  return paxos::EncodeCall<Jobs>(Finish{1 + below(24), 1 + below(3)});
+    return quorate::EncodeCall<Jobs>(Take{Queue(random), std::chrono::milliseconds(below(20'000))});
+  return quorate::EncodeCall<Jobs>(Finish{1 + below(24), 1 + below(3)});
 }
 
-static std::string Ask(paxos::Random& random) { return paxos::EncodeQuestion<Jobs>(Queue(random)); }
+static std::string Ask(quorate::Random& random) {
+  return quorate::EncodeQuestion<Jobs>(Queue(random));
+}
 
 // Each run has its own copy.
 struct Check {
-  void operator()(const paxos::sim::CheckedCall<Machine>& made) {
-    const Jobs::Call call = *paxos::DecodeCall<Jobs>(made.call);
+  void operator()(const quorate::CheckedCall<Machine>& made) {
+    const Jobs::Call call = *quorate::DecodeCall<Jobs>(made.call);
     if (std::holds_alternative<Put>(call))
-      made.Expect(*paxos::DecodeReply<std::int64_t>(made.reply) == ++puts, "each put counts once");
+      made.Expect(*quorate::DecodeReply<std::int64_t>(made.reply) == ++puts,
+                  "each put counts once");
     const auto* finish = std::get_if<Finish>(&call);
-    if (finish != nullptr && *paxos::DecodeReply<bool>(made.reply))
+    if (finish != nullptr && *quorate::DecodeReply<bool>(made.reply))
       made.Expect(finished.insert(finish->id).second, "a job is finished once");
     const Counts a = made.after.logic().Answer("q0");
     const Counts b = made.after.logic().Answer("q1");
@@ -42,6 +45,6 @@ struct Check {
 };
 
 int main(int argc, char** argv) {
-  return paxos::sim::SimulateMachine<Machine>(
+  return quorate::SimulateMachine<Machine>(
       {.name = "jobs", .draw_call = Draw, .draw_question = Ask, .check = Check{}}, argc, argv);
 }

@@ -1,14 +1,12 @@
 // A store of counters in shards: its hosts and its client. docs/embed/groups.md explains it.
 #include <iostream>
 
-#include "net/service/admin_client.h"
-#include "net/service/groups_client.h"
-#include "net/service/host.h"
-#include "net/service/typed_client.h"
-#include "paxos/typed/machine.h"
+#include "quorate/admin.h"
+#include "quorate/host.h"
+#include "quorate/typed.h"
 
 using namespace paxos;
-using namespace paxos::service;
+using namespace quorate;
 
 struct Counters {
   using Call = std::string;  // a key, whose counter grows by one

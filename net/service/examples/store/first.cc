@@ -2,16 +2,16 @@
 // `first DIR` runs that server until Ctrl-C, and tries to be the first to write a key.
 #include <iostream>
 
-#include "net/service/service.h"
-#include "net/service/typed_client.h"
+#include "quorate/service.h"
+#include "quorate/typed.h"
 #include "store.h"
 
-using namespace paxos::service;
+using namespace quorate;
 
-paxos::Status Run(int argc, char** argv) {
+quorate::Status Run(int argc, char** argv) {
   const ServiceOptions options{.directory = argc > 1 ? argv[1] : "", .stops_at_signals = true};
   if (argc > 2) return Service::Init(options, {"store", argv[2], {argv + 3, argv + argc}});
-  const auto service = Service::Start(options, std::make_unique<paxos::Typed<Store>>());
+  const auto service = Service::Start(options, std::make_unique<quorate::Typed<Store>>());
   if (!service) return service.error();
   const auto won = TypedClient<Store>(**service).Call(Write{"first", argv[1], ""}).get();
   std::cout << (!won ? won.error().message() : *won ? "first" : "not first") << std::endl;
@@ -19,6 +19,6 @@ paxos::Status Run(int argc, char** argv) {
 }
 
 int main(int argc, char** argv) {
-  const paxos::Status status = Run(argc, argv);
+  const quorate::Status status = Run(argc, argv);
   return status.ok() ? 0 : (std::cerr << status.message() << "\n", 1);
 }

@@ -3,15 +3,15 @@
 #include <string>
 #include <vector>
 
-#include "net/service/admin.h"
-#include "net/service/service.h"
-#include "net/service/typed_client.h"
+#include "quorate/admin.h"
+#include "quorate/service.h"
+#include "quorate/typed.h"
 #include "store.h"
 
-using paxos::Result;
-using paxos::Typed;
-using paxos::service::Client;
-using paxos::service::Service;
+using quorate::Client;
+using quorate::Result;
+using quorate::Service;
+using quorate::Typed;
 using Words = std::vector<std::string>;
 
 constexpr const char* kUsage = R"(usage: store COMMAND ...
@@ -32,7 +32,7 @@ A SERVER is NAME=ADDRESS_FOR_SERVERS,ADDRESS_FOR_CLIENTS, as in a=127.0.0.1:7101
 TO lists addresses for clients, with commas.
 )";
 
-int Report(const paxos::Status& status) {
+int Report(const quorate::Status& status) {
   if (!status.ok()) std::cerr << "store: " << status.message() << "\n";
   return status.ok() ? 0 : 1;
 }
@@ -48,59 +48,59 @@ int Serve(const Result<std::unique_ptr<Service>>& service) {
 }
 
 int Restore(const Words& w) {
-  const auto backup = paxos::service::CheckBackup(w[1]);
+  const auto backup = quorate::CheckBackup(w[1]);
   if (!backup) return Report(backup.error());
-  const paxos::service::Founding founding{"store" + backup->tag, w[2], {w.begin() + 3, w.end()}};
+  const quorate::Founding founding{"store" + backup->tag, w[2], {w.begin() + 3, w.end()}};
   return Report(Restore({.directory = w[0]}, founding, w[1], std::make_unique<Typed<Store>>()));
 }
 
 int Backup(const Words& w) {
-  const auto backup = paxos::service::Backup({.servers = w[0]}, w[1]);
+  const auto backup = quorate::Backup({.servers = w[0]}, w[1]);
   if (!backup) return Report(backup.error());
   return Print("saved a state of " + std::to_string(backup->bytes) + " bytes");
 }
 
 int Check(const Words& w) {
-  const auto backup = paxos::service::CheckBackup(w[0], std::make_unique<Typed<Store>>());
+  const auto backup = quorate::CheckBackup(w[0], std::make_unique<Typed<Store>>());
   return backup ? Print("this program can restore it") : Report(backup.error());
 }
 
 int Verify(const Words& w) {
-  const auto compared = paxos::service::Verify({.servers = w[0]});
+  const auto compared = quorate::Verify({.servers = w[0]});
   if (!compared) return Report(compared.error());
   std::cout << Describe(*compared);
   return compared->AreAllSame() ? 0 : 1;
 }
 
 int Doctor(const Words& w) {
-  const auto found = paxos::service::Examine({.directory = w[0]}, std::make_unique<Typed<Store>>());
+  const auto found = quorate::Examine({.directory = w[0]}, std::make_unique<Typed<Store>>());
   return found ? Print(Describe(*found)) : Report(found.error());
 }
 
 int Salvage(const Words& w) {
   const auto machine = [] { return std::make_unique<Typed<Store>>(); };
-  const auto saved = paxos::service::Salvage({.directory = w[0]}, w[1], machine);
+  const auto saved = quorate::Salvage({.directory = w[0]}, w[1], machine);
   return saved ? Print(Describe(*saved)) : Report(saved.error());
 }
 
 int RunServer(const std::string& command, const Words& w) {
-  paxos::service::ServiceOptions options{.directory = w[0], .stops_at_signals = true};
+  quorate::ServiceOptions options{.directory = w[0], .stops_at_signals = true};
   options.forks_for_snapshots = true;
   if (command == "run") options.moved.assign(w.begin() + 1, w.end());
   if (command == "init")
     return Report(Service::Init(options, {"store", w[1], {w.begin() + 2, w.end()}}));
   if (command == "run") return Serve(Service::Start(options, std::make_unique<Typed<Store>>()));
-  const paxos::service::Joining joining{w[1], w[2], w.size() > 3 ? w[3] : ""};
+  const quorate::Joining joining{w[1], w[2], w.size() > 3 ? w[3] : ""};
   return Serve(Service::Join(options, joining, std::make_unique<Typed<Store>>()));
 }
 
 int RunClient(const std::string& command, const Words& w) {
   const Result<std::unique_ptr<Client>> made = Client::Make({.servers = w[0]});
   if (!made) return Report(made.error());
-  const paxos::service::TypedClient<Store> store(**made);
+  const quorate::TypedClient<Store> store(**made);
   if (command == "get") return Print(store.Ask(w[1]).get());
   if (command == "status") {
-    const Result<paxos::NodeStatus> status = store.client().AskForStatus().get();
+    const Result<quorate::NodeStatus> status = store.client().AskForStatus().get();
     return status ? Print(Describe(*status)) : Report(status.error());
   }
   const Write write = command == "put" ? Write{w[1], w[2]} : Write{w[1], w[3], w[2]};

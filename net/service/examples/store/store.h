@@ -2,7 +2,7 @@
 // say about itself: first.cc and main.cc run it, and simulate.cc runs it in the simulator.
 #pragma once
 
-#include "paxos/typed/machine.h"
+#include "quorate/typed.h"
 
 // clang-format off
 // A put, or with `expected` a compare-and-swap. A key that was never written has the value "".

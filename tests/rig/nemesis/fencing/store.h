@@ -10,7 +10,7 @@
 #include <memory>
 #include <string>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace rig {
 

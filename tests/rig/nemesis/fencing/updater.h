@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/result.h"
+#include "quorate/result.h"
 
 namespace rig {
 

@@ -1,4 +1,5 @@
-// How a service and its clients are set up. Only the first field of each has to be given.
+// How a service and its clients are set up. Only the first field of each has to be given, and
+// `tuning` is for experts.
 #pragma once
 
 #include <chrono>
@@ -10,8 +11,9 @@
 #include <vector>
 
 #include "net/service/log.h"
+#include "paxos/members/change.h"
 #include "paxos/session/client_validity.h"
-#include "paxos/session/server.h"
+#include "paxos/session/server_options.h"
 #include "storage/storage_options.h"
 
 namespace boost::asio {
@@ -190,3 +192,17 @@ struct ClientOptions {
 };
 
 }  // namespace paxos::service
+
+namespace quorate {
+using paxos::Duration;
+using paxos::SessionState;
+using paxos::StateChange;
+using paxos::service::ClientOptions;
+using paxos::service::Founding;
+using paxos::service::Joining;
+using paxos::service::kNoTimeLimit;
+using paxos::service::Log;
+using paxos::service::LogToStderr;
+using paxos::service::ServiceOptions;
+using paxos::service::Severity;
+}  // namespace quorate

@@ -1,4 +1,4 @@
-// The state machine of a service, in terms of bytes. net/service/service.h runs it on several
+// The state machine of a service, in terms of bytes. quorate/service.h runs it on several
 // machines, and sim/machine/machine.h in the simulator. paxos/typed/machine.h makes one from a
 // class that takes structs.
 //
@@ -25,6 +25,7 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/codec/archive.h"
 #include "paxos/session/state_machine.h"
 
 namespace paxos {
@@ -89,3 +90,17 @@ class ServiceMachine : public SessionStateMachine {
 };
 
 }  // namespace paxos
+
+namespace quorate {
+using paxos::CallContext;
+using paxos::CallOutcome;
+using paxos::CommandIndex;
+using paxos::Decode;
+using paxos::Duration;
+using paxos::Encode;
+using paxos::LateReply;
+using paxos::Levels;
+using paxos::LogTime;
+using paxos::ServiceMachine;
+using paxos::SessionId;
+}  // namespace quorate

@@ -13,9 +13,9 @@
 
 #include <memory>
 
-#include "net/service/client.h"
-#include "net/service/options.h"
-#include "paxos/session/service_machine.h"
+#include "quorate/client.h"
+#include "quorate/machine.h"
+#include "quorate/options.h"
 
 namespace paxos::service {
 
@@ -75,3 +75,7 @@ class Service final : public Client {
 };
 
 }  // namespace paxos::service
+
+namespace quorate {
+using paxos::service::Service;
+}  // namespace quorate

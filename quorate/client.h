@@ -1,12 +1,14 @@
-// A client of a service (service.h). It finds the leader, and repeats each call until it has the
+// A client of a service (service.h), and subscriptions to its events.
+//
+// A Client finds the leader, and repeats each call until it has the
 // answer; the call takes effect once [X1]. Any thread may call it.
 //
 //   auto client = Client::Make({.servers = "10.0.0.1:7201,10.0.0.2:7201"});
 //   Result<std::string> reply = (*client)->Call("add one").get();
 //
 // Each function comes with a future, with a callback, and as Async... with any completion token of
-// Asio (net/completion.h). Status::IsSafeToRetry says whether to make a call again, and
-// MayHaveTakenEffect whether it is known to have had no effect. These are the errors:
+// Asio, for which you include quorate/asio.h. Status::IsSafeToRetry says whether to make a call
+// again, and MayHaveTakenEffect whether it is known to have had no effect. These are the errors:
 //   kTimeout          No answer came in time, or it was cancelled (ErrorReason::kCancelled).
 //   kOverloaded       A bound was reached. Nothing was done; try again later.
 //   kInvalidArgument  It was refused, and the message says why. Nothing was done. (Future::get also
@@ -35,13 +37,12 @@
 #include <string>
 #include <utility>
 
-#include "net/completion.h"
+#include "net/cancel.h"
 #include "net/service/future.h"
 #include "net/service/local_answer.h"
-#include "net/service/options.h"
-#include "paxos/members/change.h"
-#include "paxos/node_status.h"
 #include "paxos/session/events.h"
+#include "quorate/options.h"
+#include "quorate/status.h"
 
 namespace paxos::service {
 
@@ -242,4 +243,60 @@ class Client {
   std::shared_ptr<Running> running_;
 };
 
+namespace detail {
+class EventReader;
+}
+
+// The events that a service's state machine emits, each once and in order, also across failovers
+// [E1]. Reading them writes nothing to the log, and needs no session.
+//
+//   Subscription changes(client, "jobs/", *client.AskForEventPosition().get());
+//   Result<EmittedEvent> event = co_await changes.AsyncNext(asio::use_awaitable);
+//
+// To follow a state, ask for the position first, then for the state, and read on from the position:
+// nothing is missed, though the state may include the first events. To go on in another process,
+// keep the `position` of the last event that you have handled.
+//
+// An error with ErrorReason::kFellBehind is final: the servers have forgotten events that were not
+// read (SessionTableOptions::event_bytes_max), or the cluster was made anew. So begin anew with the
+// state. After a time limit or a cancellation the subscription goes on where it was.
+class Subscription {
+ public:
+  // The events that follow `after`, if their names begin with `prefix`. `client` must outlive its
+  // calls. A copy is the same subscription.
+  Subscription(Client& client, std::string prefix, EventPosition after);
+
+  // The next event, however long that takes. Only one may be asked for at a time. A limit of 0
+  // polls: an event that the servers have comes with a later call.
+  Future<EmittedEvent> Next(Duration limit = kNoTimeLimit);
+  net::Cancel Next(Duration limit, Callback<EmittedEvent> on_end);
+
+  template <class Token>
+  auto AsyncNext(Duration limit, Token&& token) {
+    return net::CompleteWith<EmittedEvent>(
+        std::forward<Token>(token),
+        [self = *this, limit](auto on_end) mutable { return self.Next(limit, std::move(on_end)); });
+  }
+  template <class Token>
+  auto AsyncNext(Token&& token) {
+    return AsyncNext(kNoTimeLimit, std::forward<Token>(token));
+  }
+
+ private:
+  Client* client_;
+  std::shared_ptr<detail::EventReader> reader_;
+};
+
 }  // namespace paxos::service
+
+namespace quorate {
+using paxos::EmittedEvent;
+using paxos::EventPosition;
+using paxos::net::Cancel;
+using paxos::service::Callback;
+using paxos::service::Client;
+using paxos::service::Future;
+using paxos::service::LocalAnswer;
+using paxos::service::Subscription;
+using paxos::service::TimeLimit;
+}  // namespace quorate

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "paxos/check.h"
+#include "quorate/version.h"
 
 // How the world's failures are reported. A Status says what was attempted, on what, and why it
 // failed ("write slots 12..40: IO error: No space left"). That message is for people. A program
@@ -225,3 +226,10 @@ class [[nodiscard]] Result {
 };
 
 }  // namespace paxos
+
+namespace quorate {
+using paxos::ErrorCode;
+using paxos::ErrorReason;
+using paxos::Result;
+using paxos::Status;
+}  // namespace quorate

@@ -1,4 +1,8 @@
-// Calls a typed machine (paxos/typed/machine.h) with structs, through a Client or a Service.
+// A state machine and its client, with structs in place of bytes. This is the only header that
+// needs Boost.Serialization.
+//
+// Typed<Counter> makes a state machine of your class; paxos/typed/machine.h says what that class
+// may have. A TypedClient calls it, through a Client or a Service.
 //
 //   TypedClient<Counter> counter(**client);
 //   Result<long> sum = counter.Call(5).get();
@@ -11,8 +15,9 @@
 #include <string>
 #include <utility>
 
-#include "net/service/client.h"
 #include "paxos/typed/calls.h"
+#include "paxos/typed/machine.h"
+#include "quorate/client.h"
 
 namespace paxos::service {
 
@@ -88,3 +93,19 @@ class TypedClient {
 };
 
 }  // namespace paxos::service
+
+namespace quorate {
+using paxos::AnswerTo;
+using paxos::CallKey;
+using paxos::Context;
+using paxos::DecodeCall;
+using paxos::DecodeReply;
+using paxos::DecodeValue;
+using paxos::EncodeCall;
+using paxos::EncodeQuestion;
+using paxos::kWaits;
+using paxos::MayWait;
+using paxos::ReplyTo;
+using paxos::Typed;
+using paxos::service::TypedClient;
+}  // namespace quorate

@@ -1,4 +1,6 @@
-// Lets an operation that calls a function at its end take any of Asio's completion tokens: a
+// Include this header to call the Async... functions of the others. It is the only one with Asio.
+//
+// It lets an operation that calls a function at its end take any of Asio's completion tokens: a
 // callback, use_future, use_awaitable, deferred. Its signature is void(Result<T>).
 //
 // The handler runs on its associated executor, which has work until then. One without an executor
@@ -24,12 +26,10 @@
 #include <type_traits>
 #include <utility>
 
-#include "paxos/result.h"
+#include "net/cancel.h"
+#include "quorate/result.h"
 
 namespace paxos::net {
-
-// Asks an operation to end early. From any thread, at any time, and more than once.
-using Cancel = std::function<void()>;
 
 namespace detail {
 
@@ -112,3 +112,7 @@ auto CompleteWith(Token&& token, Begin begin) {
 }
 
 }  // namespace paxos::net
+
+namespace quorate {
+using paxos::net::CompleteWith;
+}  // namespace quorate
