@@ -61,8 +61,7 @@ std::string WhyDenied(const Denied& denied) {
     case Denial::kWriteLocked:
       if (denied.version != Version{})
         return "it is the counter of a Redis script, which would give out its numbers again; "
-               "delete "
-               "it through the Redis door, or first replace it by an empty value";
+               "delete it through the Redis door, or first replace it by an empty value";
       return "only the holder of its lock may write it; " + WhoHolds(denied);
     case Denial::kNotANumber:
       return "the value is not a decimal number, or the sum does not fit 64 bits";

@@ -62,10 +62,7 @@ struct KeyFeed {
   Revision oldest{};                           // the history has every change after it
   const lockservice::detail::KeyStore& store;  // of all names, whoever may read them
   const EventLog& events;                      // of all names too
-  bool has_keys = true;                        // the log has reached kKeysLevel
-  bool has_holders = true;                     // and kHoldersLevel
-  bool has_contenders = true;                  // and kContendersLevel
-  bool has_scripts = true;                     // and kScriptsLevel
+  std::uint32_t level = kLockTableLevel;       // that the log has reached
   lockservice::detail::RedisMaster redis_master{};
   const lockservice::detail::KeyHistory& history = store.history();
 

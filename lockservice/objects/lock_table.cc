@@ -59,6 +59,8 @@ struct Execute {
   std::optional<OperationReply> operator()(Break& breaking) const {
     const bool names_none = breaking.token == Token{};
     for (const auto* hold : table.locks.Look(breaking.name).holds()) {
+      if (table.leases.IsCounter(hold->holder.session))
+        return table.locks.Deny(Denial::kWriteLocked, breaking.name);
       const bool is_older = breaking.token == Token{} || hold->holder.token < breaking.token;
       if (names_none && IsOfRecipe(hold->mode) && is_older) breaking.token = hold->holder.token;
     }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "lockservice/objects/bounded_list.h"
+#include "lockservice/objects/leases/script_commit.h"
 
 namespace lockservice {
 namespace {
@@ -34,17 +35,18 @@ std::optional<std::int64_t> ValueStore::SumOf(const AddToValue& add) const {
 }
 
 std::optional<KeyRecord> ValueStore::After(paxos::SessionId writer, const ValueWrite& write) const {
+  if (std::holds_alternative<DeleteValue>(write)) return std::nullopt;
+  const KeyRecord* before = Find(NameOf(write));
+  KeyRecord after{.name = NameOf(write)};
   if (const auto* put = std::get_if<PutValue>(&write)) {
-    return KeyRecord{.name = put->name,
-                     .bytes = put->bytes,
-                     .lease = put->ends_with_session ? writer : paxos::SessionId{}};
+    after.bytes = put->bytes;
+    if (put->ends_with_session) after.lease = writer;
+  } else {
+    after.bytes = std::to_string(SumOf(std::get<AddToValue>(write)).value_or(0));
+    if (before != nullptr) after.lease = before->lease;
   }
-  const auto* add = std::get_if<AddToValue>(&write);
-  if (add == nullptr) return std::nullopt;
-  const KeyRecord* before = Find(add->name);
-  return KeyRecord{.name = add->name,
-                   .bytes = std::to_string(SumOf(*add).value_or(0)),
-                   .lease = before == nullptr ? paxos::SessionId{} : before->lease};
+  if (detail::StaysCounter(before, after.bytes, keys_.now().levels)) after.kind = before->kind;
+  return after;
 }
 
 bool ValueStore::HasRoomFor(paxos::SessionId writer, const std::vector<ValueWrite>& writes) const {

@@ -445,7 +445,7 @@ TEST(ProtocolGoldenTest, U1_NewTokensAndThePastsOfLeasesComeWithLevel9) {
     log.Call(session, LeaseCall{{Door::kRedis}, action});
   };
   const auto view = [&log] { return log.Ask<LeaseView>(DescribeLease{"k"}); };
-  const LeaseAction draw = detail::ActionFor({.new_tokens = {"k"}});
+  const LeaseAction draw = detail::ActionFor({.new_tokens = {"k"}, .counters = {"k"}});
   golden::ExpectBytesPinned("lockservice", "NewTokens.level9", "a ScriptCommit that draws a token",
                             paxos::Encode(draw));
   log.RaiseLevel(kForceLevel);

@@ -137,7 +137,7 @@ std::vector<EditStep> StepsOf(const Call& call, const TxnOperation& asked,
   if (verb == "check-not-exists") return {CompareKeys{span}};
   if (verb != "delete" && verb != "delete-tree" && verb != "delete-cas") return {};
   // [U1] Below that level, the table would free a broken lock while its holder is at work.
-  if (!call.feed().has_contenders) {
+  if (call.feed().level < kContendersLevel) {
     const CompareKeys is_free{span, KeyField::kLease, Relation::kEqual, 0};
     if (verb != "delete-cas") return {is_free, DeleteKeys{span}};
     return {Branch{{exists}, 3}, has_index, is_free, DeleteKeys{span}};
@@ -201,7 +201,7 @@ void RunTxn(const Call& call, const std::vector<TxnOperation>& operations) {
   std::vector<std::size_t> operation_of;  // by step
   for (std::size_t at = 0; at < operations.size(); ++at) {
     const TxnOperation& asked = operations[at];
-    if (asked.verb == "lock" && !call.feed().has_contenders)
+    if (asked.verb == "lock" && call.feed().level < kContendersLevel)
       return call.RefuseUnoffered("A transaction takes a lock only once all servers are upgraded");
     const std::vector<EditStep> steps = StepsOf(call, asked, std::span(operations).first(at));
     if (steps.empty())
@@ -245,9 +245,9 @@ void ServeTxn(const Call& call, const std::string& /*rest*/) {
   const bool looks = std::ranges::any_of(
       *operations, [](const TxnOperation& each) { return each.needs_session(); });
   const auto run = [call, all = *std::move(operations)] {
-    call.feed().has_keys ? RunTxn(call, all) : call.RefuseBeforeUpgrade();
+    call.feed().level >= kKeysLevel ? RunTxn(call, all) : call.RefuseBeforeUpgrade();
   };
-  looks || !call.feed().has_keys ? call.CatchUp(run) : run();
+  looks || call.feed().level < kKeysLevel ? call.CatchUp(run) : run();
 }
 
 }  // namespace lockservice::doors::consul

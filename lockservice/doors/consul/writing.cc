@@ -76,7 +76,8 @@ void PutWithClaim(const Call& call, const KeyLook& look, const Acquisition& acqu
 
 void AcquireAsSeen(const Call& call, const KeyLook& look, const Acquisition& acquire) {
   const bool holds = look.sight.IsLive(acquire.found.uuid.lease);
-  if (!call.feed().has_keys || (holds && !look.HasClaim())) return AcquireWithoutKey(call, acquire);
+  if (call.feed().level < kKeysLevel || (holds && !look.HasClaim()))
+    return AcquireWithoutKey(call, acquire);
   if (!holds && !look.sight.is_free) {
     call.gateway().CountBusy(Door::kConsul);
     return call.Reply(Verdict(false));
@@ -126,7 +127,7 @@ void ReleaseKey(const Call& call, const std::string& key, const SessionUuid& uui
 void PutPlain(const Call& call, const std::string& key, std::uint64_t flags,
               std::optional<paxos::CommandIndex> cas) {
   LookAtKey(call, key, [call, key, flags, cas](const KeyLook& look) {
-    if (!call.feed().has_keys) return call.RefuseBeforeUpgrade();
+    if (call.feed().level < kKeysLevel) return call.RefuseBeforeUpgrade();
     const bool creates = cas == paxos::CommandIndex{};
     if (cas && (creates ? look.entry || look.stored : !HasIndex(look, *cas)))
       return call.Reply(Verdict(false));

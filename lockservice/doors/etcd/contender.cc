@@ -31,7 +31,7 @@ void Contender::Begin() {
   paxos::Status fit = Validate(TakeOfName(request_.name, note_));
   if (fit.ok()) fit = call_.Permit(Right::kTake, request_.name);
   if (!fit.ok()) return call_.Fail(fit);
-  if (!call_.feed().has_keys) return Take();
+  if (call_.feed().level < kKeysLevel) return Take();
   const KeyRecord* own = OwnKey();
   const bool is_plain = request_.lease != 0 && FindRival() == nullptr &&
                         (own == nullptr || leasing::HoldsAlone(*own));
@@ -137,7 +137,7 @@ void Contender::Take() {
   call_.Act(std::move(action), [this](const OperationReply& reply) {
     const auto* leased = std::get_if<Leased>(&reply);
     if (leased == nullptr || !leased->taken) return then_({lease_});
-    if (request_.lease == 0 || !call_.feed().has_keys || !IsName(key_))
+    if (request_.lease == 0 || call_.feed().level < kKeysLevel || !IsName(key_))
       return then_({leased->lease});
     PutOwnerKey(*leased->taken);
   });

@@ -163,7 +163,8 @@ class Observer {
 // without its key too.
 void Lock(const Call& call, LockRequest request) {
   request.value.clear();
-  if (request.lease == 0 && call.feed().has_keys) return LockInNewLease(call, request.name);
+  if (request.lease == 0 && call.feed().level >= kKeysLevel)
+    return LockInNewLease(call, request.name);
   const Renewer renewer = request.lease == 0 ? Renewer::kDoor : Renewer::kClient;
   const auto then = [call, name = request.name, renewer](const Contender::Outcome& outcome) {
     if (!outcome.taken || outcome.fault != EditFault::kNone)
@@ -208,7 +209,7 @@ void Resign(const Call& call, Proclamation request) {
 
 void ShowLeader(const Call& call, LockRequest request) {
   call.CatchUp([call, name = std::move(request.name)] {
-    if (!call.feed().has_keys) return call.RefuseBeforeUpgrade();
+    if (call.feed().level < kKeysLevel) return call.RefuseBeforeUpgrade();
     const ListKeys oldest = OldestBelow(name);
     call.WhenMayWalk(call.CostOf(oldest.span), [call, oldest] {
       const paxos::Result<KeyPage> page = FindLeader(call, oldest, {});
@@ -221,7 +222,7 @@ void ShowLeader(const Call& call, LockRequest request) {
 
 void Observe(const Call& call, LockRequest request) {
   call.CatchUp([call, name = std::move(request.name)] {
-    if (!call.feed().has_keys) return call.RefuseBeforeUpgrade();
+    if (call.feed().level < kKeysLevel) return call.RefuseBeforeUpgrade();
     call.exchange().Keep<Observer>(call, name).Tell(call.feed().revision);
   });
 }

@@ -193,16 +193,12 @@ paxos::Result<KeyPage> ClusterGateway::PeekKeys(const Caller& caller, const Read
 }
 
 KeyFeed ClusterGateway::feed() const {
-  const std::uint32_t level = server_.node().replica().learner().position().levels.machine;
   return {server_.applied(),
           server_.locks().last_token(),
           server_.locks().oldest_revision(),
           server_.locks().key_store(),
           server_.locks().events(),
-          level >= kKeysLevel,
-          level >= kHoldersLevel,
-          level >= kContendersLevel,
-          level >= lockservice::detail::kScriptsLevel,
+          server_.node().replica().learner().position().levels.machine,
           server_.locks().redis_master()};
 }
 

@@ -63,12 +63,12 @@ std::optional<Sight> Steps::Glance(const std::string& name) const {
 paxos::Result<std::optional<KeyRecord>> Steps::FindKey(const std::string& name) const {
   paxos::Result<KeyPage> page = gateway().PeekKeys(exchange_->caller(), {.list = {{name}}});
   if (!page.has_value()) return page.error();
-  if (page->keys.empty() || !feed().has_keys) return std::optional<KeyRecord>();
+  if (page->keys.empty() || feed().level < kKeysLevel) return std::optional<KeyRecord>();
   return std::optional(std::move(page->keys.front()));
 }
 
 paxos::Result<KeyPage> Steps::ListKeysNow(ReadKeys read) const {
-  if (!feed().has_keys) {
+  if (feed().level < kKeysLevel) {
     return paxos::Status(paxos::ErrorCode::kUnavailable,
                          "keys need all servers of the cluster to be upgraded");
   }
@@ -109,8 +109,8 @@ void Steps::CatchUp(Then<> then) const {
 }
 
 void Steps::WithKeys(Then<bool> then) const {
-  if (feed().has_keys) return then(true);
-  CatchUp([*this, then = std::move(then)] { then(feed().has_keys); });
+  if (feed().level >= kKeysLevel) return then(true);
+  CatchUp([*this, then = std::move(then)] { then(feed().level >= kKeysLevel); });
 }
 
 void Steps::Edit(EditKeys edit, LeaseId believed, Then<Edited> then) const {

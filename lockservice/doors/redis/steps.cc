@@ -40,7 +40,7 @@ void Steps::Send(Operation operation, Then<OperationReply> then) {
 
 void Steps::Act(LeaseAction action, Then<OperationReply> then, Tenant forced) {
   LeaseCall call{std::move(forced), std::move(action)};
-  if (NeedsHoldersLevel(call) && !client_.gateway().feed().has_holders) {  // [U1]
+  if (NeedsHoldersLevel(call) && client_.gateway().feed().level < kHoldersLevel) {  // [U1]
     const paxos::Status ready = client_.gateway().CheckReady();
     return Fail(ready.ok()
                     ? paxos::Status(paxos::ErrorCode::kUnavailable, std::string(kNotUpgraded))

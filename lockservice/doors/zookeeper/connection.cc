@@ -152,7 +152,7 @@ void Connection::Greet(Reader in) {
     return Close("it is not admitted");
   }
   if (!gateway_.CheckReady().ok()) return Close("this server is not ready");
-  if (!gateway_.feed().has_keys) {
+  if (gateway_.feed().level < kKeysLevel) {
     Warn("was closed, since not all servers of the cluster are upgraded");
     return Close("there are no keys");
   }

@@ -16,7 +16,7 @@ std::string AnswerFourLetters(std::string_view word, const DoorContext& context)
   const std::string version = "3.8.0-quorate";
   const ServerFacts facts = context.overview.facts();
   const bool is_ready = facts.verdict().is_ready && context.gateway.CheckReady().ok() &&
-                        context.gateway.feed().has_keys;
+                        context.gateway.feed().level >= kKeysLevel;
   if (word == "ruok") return "imok";
   if (word == "isro") return is_ready ? "rw" : "null";
   if (word == "envi") return "Environment:\nzookeeper.version=" + version + "\n";

@@ -181,6 +181,7 @@ class SessionEnder {
       ended_ += expired->count;
       if (expired->count == 0 && lease.tenant->door == Door::kRedis && lease.locks == 0)
         values_ += lease.keys;
+      if (expired->count == 0 && expired->lease == lease.id) ++values_;
     }
     return 0;
   }

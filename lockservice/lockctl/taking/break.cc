@@ -8,6 +8,7 @@
 #include "lockservice/lockctl/inspect/lock_report.h"
 #include "lockservice/lockctl/taking/breakage.h"
 #include "lockservice/lockctl/taking/take_lock.h"
+#include "lockservice/objects/leases/script_commit.h"
 
 namespace lockservice {
 namespace {
@@ -175,6 +176,9 @@ int BreakLock(const Settings& settings, const Break& breaking) {
   const CallResult result = cluster.Call(breaking);
   CloseSession(cluster);
   if (const auto* error = std::get_if<CallError>(&result)) return cluster.Explain(*error);
+  if (std::holds_alternative<Denied>(result))
+    return Fail(ExitCode::kConflict,
+                Printable(breaking.name) + ": " + std::string(detail::kCounterIsNotBroken));
   const auto* released = std::get_if<Released>(&result);
   return released != nullptr ? ReportBroken(cluster, session, breaking, leased, released->count)
                              : ReportUnbroken(cluster, breaking);

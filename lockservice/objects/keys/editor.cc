@@ -255,6 +255,7 @@ class Editor {
     key.flags = put.flags;
     if (edit_.space == KeySpace::kTree) key.tree.modified_on = edit_.date;
     if (put.lease || key.kind == KeyKind::kSavedNote) key.kind = put.kind;
+    if (StaysCounter(before, key.bytes, keys_.now().levels)) key.kind = KeyKind::kSavedNote;
     key.lease = put.lease.value_or(key.lease);
     if (key.lease == LeaseId{}) key.tie.reset();
     // [S32] A holder that takes its lock again after a refusal would be refused again and again.

@@ -2,6 +2,7 @@
 // such a grant may still send a delete, which would free its successor's lock.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <list>
@@ -20,6 +21,12 @@ inline constexpr std::uint32_t kExcusesLevel = kForceLevel;
 // Why a Redis lock that has expired leaves no mark, as its event says it from kTakeoversLevel on.
 inline constexpr std::string_view kExpiredAfterRefusal = "its release had been refused";
 inline constexpr std::string_view kExpiredAsAsked = "its TTL had been shortened";
+
+// A script that writes back the TTL that it has read cuts off a little, without asking for an end.
+constexpr bool IsMarkedlyShorter(paxos::Duration asked, paxos::Duration left) {
+  const paxos::Duration rounding = std::chrono::seconds{1} + left / 50;
+  return asked < left && left - asked >= std::min(left / 2, rounding);
+}
 
 class ExpiryMarks {
  public:

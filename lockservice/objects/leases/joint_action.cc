@@ -26,6 +26,12 @@ OperationReply JointAction::Apply() {
     if (!DrawToken(name)) return done_;
     ++done_.count;
   }
+  for (const std::string& name : commit_.counters) {
+    const auto found = actions_.Find(name, {});
+    if (found && set_.KeepsPastOf(*found->lease) && found->lease->is_for_one_grant &&
+        actions_.MayGoOn(*found->lease) && locks_.WeightOf(found->lease->id) == 1)
+      set_.pasts_[found->lease->id].is_counter = true;
+  }
   return done_;
 }
 

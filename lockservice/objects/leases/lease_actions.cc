@@ -262,6 +262,7 @@ std::optional<OperationReply> LeaseActions::Do(OpaqueAction& opaque) {
       if (now_.levels.machine >= kTakeoversLevel &&
           set_.OnlyTimesACompanion(expire->lease))  // [U1]
         return Leased{};
+      if (set_.IsCounter(expire->lease)) return Leased{{}, expire->lease};
       set_.End({expire->lease}, Change::kExpired);
     } else {
       if (!locks_.force() || locks_.NamesHeldBy(expire->lease).empty()) return Leased{};
@@ -290,6 +291,10 @@ std::optional<OperationReply> LeaseActions::Do(ActTogether& together) {
 // Somebody may believe in the holds that `keep` does not name, so theirs is never shortened.
 void LeaseActions::Retime(LeaseFacts& lease, const KeepHeld& keep, std::size_t names,
                           std::optional<paxos::CommandIndex> as_of) {
+  // A door says so of a renewal that may be a late client's, and so must not ease a dispute.
+  if (keep.seen && *keep.seen < paxos::LogTime{} && keep.proof.token == Token{} &&
+      !keep.proof.note && set_.KeepsPastOf(lease))
+    set_.contested_.erase(lease.id);
   if (keep.ttl == kEndless) return set_.MakeEndless(lease);
   const std::chrono::milliseconds ttl = keep.ttl.value_or(lease.ttl);
   const bool holds_more = keep.proof.token == Token{} && locks_.WeightOf(lease.id) > names;
@@ -302,7 +307,9 @@ void LeaseActions::Retime(LeaseFacts& lease, const KeepHeld& keep, std::size_t n
   } else if (!keep.ttl || holds_more || is_outdated) {
     set_.Prolong(lease, ttl);
   } else {
-    const bool shortens = lease.deadline > set_.DeadlineAfter(ttl);
+    const bool shortens =
+        lease.deadline &&
+        IsMarkedlyShorter(set_.DeadlineAfter(ttl) - now_.log_time, *lease.deadline - now_.log_time);
     lease.ttl = ttl;
     set_.SetDeadline(lease, set_.DeadlineAfter(ttl));
     if (shortens && set_.KeepsPastOf(lease)) set_.pasts_[lease.id].is_shortened = true;

@@ -60,6 +60,9 @@ class LeaseSet {
   // ---- reads
   [[nodiscard]] LeaseView Answer(const DescribeLease& describe) const;
   [[nodiscard]] bool IsAlive(LeaseId lease) const { return leases_.contains(lease); }
+  [[nodiscard]] bool IsCounter(LeaseId lease) const {
+    return pasts_.contains(lease) && pasts_.at(lease).is_counter;
+  }
   [[nodiscard]] std::size_t size() const { return leases_.size(); }
   [[nodiscard]] const std::map<LeaseId, LeaseFacts>& all() const { return leases_; }
   [[nodiscard]] const detail::HolderSet& holders() const { return holders_; }
@@ -120,7 +123,8 @@ class LeaseSet {
     bool is_shortened = false;          // to its present deadline
     bool is_eased = false;              // as in LeaseView
     std::set<std::string> rewritten{};  // likewise
-    friend PAXOS_SERIALIZE(Past, is_shortened, is_eased, rewritten);
+    bool is_counter = false;            // see ScriptCommit::counters
+    friend PAXOS_SERIALIZE(Past, is_shortened, is_eased, rewritten, is_counter);
   };
 
   // ---- how leases begin and go on

@@ -12,7 +12,8 @@ constexpr char kWithTokensTag = 0x41;
 struct WithTokens {
   ScriptCommit commit{};
   std::vector<std::string> new_tokens{};
-  friend PAXOS_SERIALIZE(WithTokens, commit, new_tokens);
+  std::vector<std::string> counters{};
+  friend PAXOS_SERIALIZE(WithTokens, commit, new_tokens, counters);
 };
 
 bool IsWellFormed(const NewNote& change) {
@@ -29,8 +30,10 @@ bool IsWellFormed(const CompanionWrite& write) {
 }  // namespace
 
 OpaqueAction ActionFor(const ScriptCommit& commit) {
-  if (commit.new_tokens.empty()) return {{}, kScriptCommitTag + paxos::Encode(commit)};
-  return {{}, kWithTokensTag + paxos::Encode(WithTokens{commit, commit.new_tokens})};
+  if (commit.new_tokens.empty() && commit.counters.empty())
+    return {{}, kScriptCommitTag + paxos::Encode(commit)};
+  return {{},
+          kWithTokensTag + paxos::Encode(WithTokens{commit, commit.new_tokens, commit.counters})};
 }
 
 bool IsScriptCommit(const OpaqueAction& opaque) {
@@ -49,6 +52,7 @@ std::optional<ScriptCommit> ScriptCommitIn(const OpaqueAction& opaque) {
     auto both = paxos::Decode<WithTokens>(bytes);
     if (!both.has_value()) return std::nullopt;
     both->commit.new_tokens = std::move(both->new_tokens);
+    both->commit.counters = std::move(both->counters);
     return std::move(both->commit);
   }
   auto commit = paxos::Decode<ScriptCommit>(bytes);
@@ -67,6 +71,8 @@ paxos::Status ValidateBesideSteps(const ScriptCommit& commit) {
   for (const VersionIs& version : commit.versions) is_valid &= IsName(version.name);
   for (const NewNote& change : commit.notes) is_valid &= IsWellFormed(change);
   for (const std::string& name : commit.new_tokens) is_valid &= IsName(name);
+  is_valid &= commit.counters.size() <= kClaimsMax;
+  for (const std::string& name : commit.counters) is_valid &= IsName(name);
   std::string_view before;
   for (const CompanionWrite& write : commit.companions)
     is_valid &= IsWellFormed(write) && std::exchange(before, write.name) < write.name;

@@ -20,6 +20,11 @@ namespace lockservice::detail {
 
 inline constexpr std::uint32_t kScriptsLevel = kForceLevel;
 
+// What the Denied of a Break means.
+inline constexpr std::string_view kCounterIsNotBroken =
+    "a Redis script counts in it, and would give out its numbers again; delete it through the "
+    "Redis door";
+
 inline bool IsCompanion(const KeyRecord& key) {
   return key.kind == KeyKind::kSavedNote && key.token == Token{};
 }
@@ -28,6 +33,11 @@ inline bool IsCompanion(const KeyRecord& key) {
 inline bool IsGuardedCounter(const KeyRecord* key, const paxos::Levels& levels) {
   return key != nullptr && IsCompanion(*key) && NumberInValue(key->bytes) &&
          levels.machine >= kTakeoversLevel;  // [U1]
+}
+// It stays one if another door writes a number to it.
+inline bool StaysCounter(const KeyRecord* key, std::string_view bytes,
+                         const paxos::Levels& levels) {
+  return IsGuardedCounter(key, levels) && NumberInValue(bytes);
 }
 // A script may also replace a lasting value, so that an operator can set a counter.
 inline bool MayBecomeCompanion(const KeyRecord& key) {
@@ -65,8 +75,12 @@ struct ScriptCommit {
   std::vector<NewNote> notes{};
   std::vector<CompanionWrite> companions{};  // sorted by name, each once
   // Unbroken locks that are LeaseView::is_rewritten. Each gets a new token in its old lease, and no
-  // waiter comes between. This needs kTakeoversLevel, and is encoded only if there are any.
+  // waiter comes between.
   std::vector<std::string> new_tokens{};
+  // Locks that the script seems to count in. One that is alone in its lease can then neither be
+  // broken nor ended by an ExpireLease. These two need kTakeoversLevel, and are encoded only if
+  // there are any.
+  std::vector<std::string> counters{};
   [[nodiscard]] std::size_t size() const {
     return together.steps.size() + notes.size() + companions.size() + new_tokens.size();
   }

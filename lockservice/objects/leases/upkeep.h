@@ -29,8 +29,9 @@ struct RedisMaster {
 
 // Ends a lease as its deadline would, also one that still waits for its grant. Unlike a CloseLease
 // it leaves expiry marks, since its client has not been told, and may come to free the next holder.
-// From kTakeoversLevel on, it spares a lease that only times a companion (script_commit.h), since
-// that belongs to no one client.
+// From kTakeoversLevel on, it spares a lease that only times a companion (script_commit.h), or
+// that holds a counter, since those belong to no one client. For a counter, the reply has the
+// lease.
 //
 // In a Traced and from kForceLevel on, it also takes a native session that has holds: the session
 // is revoked, and loses its values and all holds but the confirmed durable ones. Close it

@@ -99,6 +99,7 @@ struct HolderDraw {
       if (random.Chance(2, 3)) commit.companions.push_back(write);
     }
     if (spec.KnowsTakeovers() && random.Chance(1, 2)) commit.new_tokens = {named.lock};
+    if (spec.KnowsTakeovers() && random.Chance(1, 4)) commit.counters = {named.lock};
     return commit;
   }
 };

@@ -152,6 +152,7 @@ class EditSpec {
     key.flags = put.flags;
     key.tree.modified_on = Fresh("").tree.modified_on;
     if (before.kind == KeyKind::kSavedNote || put.lease) key.kind = put.kind;
+    if (locks_.IsCounter(found) && lockservice::NumberInValue(key.bytes)) key.kind = before.kind;
     if (key.lease == LeaseId{}) key.tie.reset();
     if (key.tie && key.lease != before.lease) {
       moved_ = locks_.HoldOf(before);

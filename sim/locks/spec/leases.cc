@@ -171,6 +171,8 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& ten
           WeightOf(key.lease) == 1)
         return done;
     }
+    if (counters_.contains(expire->lease) && leases_.contains(expire->lease))
+      return Leased{{}, expire->lease};
     done.count = leases_.contains(expire->lease) ? 1 : 0;
     if (done.count == 1) EndLeases({expire->lease}, LeaseChange::kBroken);
     if (done.count == 1 || forcing_ == nullptr || HoldsOf(expire->lease).empty()) return done;
@@ -285,6 +287,10 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
 milliseconds LockSpec::Keep(Lease& lease, const lockservice::KeepHeld& keep, std::size_t holds,
                             std::optional<CommandIndex> as_of) {
   const milliseconds ttl = keep.ttl.value_or(lease.ttl);
+  const bool is_blind = keep.proof.token == Token{} && !keep.proof.note;
+  if (is_blind && keep.seen.value_or(LogTime{}) < LogTime{} && KnowsTakeovers() &&
+      lease.tenant.door == lockservice::Door::kRedis)
+    contested_.erase(lease.id);
   if (keep.ttl == kEndless) {
     lease.ttl = kEndless;
     lease.deadline.reset();
@@ -303,7 +309,12 @@ milliseconds LockSpec::Keep(Lease& lease, const lockservice::KeepHeld& keep, std
   if (!keep.ttl || (keep.proof.token == Token{} && has_more)) return Renew(lease, ttl);
   const LogTime deadline = now_.log_time + Longer(ttl);
   const bool shortens = !lease.deadline || deadline < *lease.deadline;
-  if (shortens && lease.deadline && KnowsTakeovers()) asked_to_end_[lease.id] = deadline;
+  if (shortens && lease.deadline && KnowsTakeovers()) {
+    const Duration left = *lease.deadline - now_.log_time;
+    const Duration cut = *lease.deadline - deadline;
+    if (cut >= left / 2 || cut >= std::chrono::seconds{1} + left / 50)
+      asked_to_end_[lease.id] = deadline;
+  }
   if (shortens) cut_short_[lease.id] = now_.index;
   lease.ttl = ttl;
   SetDeadline(lease, deadline, shortens ? LeaseChange::kShortened : LeaseChange::kRenewed, ttl);

@@ -64,8 +64,12 @@ std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
   } else if (const auto* confirm = std::get_if<lockservice::Confirm>(&operation)) {
     reply = Do(call.session, *confirm);
   } else if (const auto* breaking = std::get_if<lockservice::Break>(&operation)) {
-    MarkIfBrokenAtOnce(*breaking);
-    reply = Do(*breaking);
+    const auto is_counter = [this](const Hold* hold) {
+      return counters_.contains(hold->holder.session);
+    };
+    const bool is_refused = std::ranges::any_of(HoldsOn(breaking->name), is_counter);
+    if (!is_refused) MarkIfBrokenAtOnce(*breaking);
+    reply = is_refused ? Reply(Deny(Denial::kWriteLocked, breaking->name)) : Do(*breaking);
     EndBrokenLeases();
   } else if (const auto* lease = std::get_if<lockservice::LeaseCall>(&operation)) {
     reply = Do(call, *lease);

@@ -332,6 +332,7 @@ class LockSpec {
   std::map<LeaseId, CommandIndex> cut_short_;
   std::set<LeaseId> contested_;  // and not renewed since
   std::set<LeaseId> eased_;
+  std::set<LeaseId> counters_;
   std::map<LeaseId, LogTime> asked_to_end_;  // by then
   std::set<std::pair<std::string, Token>> of_another_value_;
   std::vector<std::pair<std::string, LogTime>> refusals_;

@@ -59,6 +59,15 @@ HolderSpec::Reply HolderSpec::Commit(SessionId caller, const Tenant& tenant,
     if (!DrawToken(tenant, name)) return all;
     ++all.count;
   }
+  for (const std::string& name : commit.counters) {
+    const LockSpec::Hold* hold = spec_.Proved(tenant, name, {});
+    if (hold == nullptr || tenant.door != lockservice::Door::kRedis) continue;
+    const lockservice::LeaseId id = hold->holder.session;
+    const auto is_its_wait = [id](const auto& wait) { return wait.call.session == id; };
+    if (spec_.leases_.at(id).is_for_one_grant && !spec_.IsRevoked(id) &&
+        spec_.HoldsOf(id).size() == 1 && std::ranges::none_of(spec_.waits_, is_its_wait))
+      spec_.counters_.insert(id);
+  }
   return all;
 }
 

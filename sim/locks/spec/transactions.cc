@@ -71,6 +71,9 @@ std::optional<LockSpec::Reply> LockSpec::WriteInto(KeySpec::Keys& after, Session
     } else {
       after.erase(place);
     }
+    if (after.contains(place) && lockservice::NumberInValue(after[place].bytes) &&
+        IsCounter(keys_.Find(KeySpace::kFlat, name)))
+      after[place].kind = lockservice::KeyKind::kSavedNote;
   }
   if (keys_.IsWithinBounds(keys_.all(), after, session)) return std::nullopt;
   return Deny(Denial::kFull, NameOf(transact.writes.front()));

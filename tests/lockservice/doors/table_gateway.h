@@ -121,16 +121,8 @@ class TableGateway final : public Gateway, public Overview {
     return table.HoldersOf(caller.tenant(), lock, note_prefix);
   }
   [[nodiscard]] KeyFeed feed() const override {
-    return {index_,
-            table.last_token(),
-            table.oldest_revision(),
-            table.key_store(),
-            table.events(),
-            levels.machine >= kKeysLevel,
-            levels.machine >= kHoldersLevel,
-            levels.machine >= kContendersLevel,
-            levels.machine >= lockservice::detail::kScriptsLevel,
-            table.redis_master()};
+    return {index_,         table.last_token(), table.oldest_revision(), table.key_store(),
+            table.events(), levels.machine,     table.redis_master()};
   }
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override {
     asked_[++last_id_] = {.awaited = index, .on_applied = std::move(on_applied)};

@@ -6,6 +6,7 @@
 #include "lockservice/doors/encodings.h"
 #include "lockservice/doors/http/api/calls.h"
 #include "lockservice/doors/http/api/views.h"
+#include "lockservice/objects/leases/script_commit.h"
 
 namespace lockservice::doors::http {
 namespace {
@@ -202,6 +203,8 @@ void ServeBreak(Exchange& exchange, Parameters& given) {
   if (breaking.reason.empty()) given.Refuse("reason: is required; the history will show it");
   if (RefuseMistake(exchange, given)) return;
   CallThen(exchange, breaking, std::nullopt, [name = breaking.name](const OperationReply& reply) {
+    if (std::holds_alternative<Denied>(reply))
+      return ErrorResponse(409, "write_locked", lockservice::detail::kCounterIsNotBroken);
     const auto* released = std::get_if<Released>(&reply);
     if (released == nullptr)
       return ErrorResponse(404, "not_held", "nobody holds this lock, or not with this token");

@@ -58,7 +58,8 @@ void AddQueue(const LookedAt& lock, JsonObject& json) {
 bool HasUnknownTurns(const LookedAt& lock) {
   if (lock.detail.holds.empty() || !IsOfRecipe(lock.detail.holds.front().mode)) return false;
   const KeyFeed feed = lock.exchange.context().gateway.feed();
-  return !feed.has_contenders || lockservice::detail::HasUnknownRecipe(feed.store, lock.name);
+  return feed.level < kContendersLevel ||
+         lockservice::detail::HasUnknownRecipe(feed.store, lock.name);
 }
 
 void AddLock(const LookedAt& lock, JsonObject& json) {

@@ -12,16 +12,22 @@ using lockservice::detail::kExpiredAsAsked;
 
 // Whether the grant is known to have ended without its holder's doing.
 bool WasLost(Gateway& gateway, const Caller& caller, const std::string& name, LeaseId lease) {
-  constexpr std::uint32_t kEventsOfAGrant = 64;
-  const paxos::CommandIndex before{FirstOfItsCommand(lease).value() - 1};
-  const auto peeked = gateway.Peek(
-      caller, ReadEvents{.name = name, .after = EndOf(before), .limit = kEventsOfAGrant});
-  if (!peeked.has_value()) return true;
-  return std::ranges::any_of(std::get<EventPage>(peeked->reply).events, [lease](const Event& end) {
+  const auto is_loss = [lease](const Event& end) {
     return end.session == lease && end.data != kExpiredAfterRefusal &&
            end.data != kExpiredAsAsked &&
            (end.change == Change::kExpired || end.change == Change::kRemoved);
-  });
+  };
+  ReadEvents read{name};
+  read.after = EndOf(paxos::CommandIndex{FirstOfItsCommand(lease).value() - 1});
+  for (;;) {
+    const auto peeked = gateway.Peek(caller, read);
+    if (!peeked.has_value()) return true;
+    const auto& page = std::get<EventPage>(peeked->reply);
+    if (std::ranges::any_of(page.events, is_loss)) return true;
+    // Its events end where another lease is granted the lock.
+    if (!page.more || (!page.events.empty() && page.events.back().session > lease)) return false;
+    read.after = page.through;
+  }
 }
 
 }  // namespace
@@ -43,6 +49,10 @@ std::vector<LeaseAction> ReportDisputes(Client& client, const Rehearsal& rehears
                                         const std::vector<LockRequest>& requests) {
   Disputes& disputes = client.gateway().disputes();
   const std::vector<std::string>& disputed = rehearsal.disputed();
+  const auto view_of = [&client](const std::string& name) {
+    const auto peeked = client.gateway().Peek(client.steps.caller(), DescribeLease{name});
+    return peeked.has_value() ? std::get<LeaseView>(peeked->reply) : LeaseView{};
+  };
   bool may_be_holder = disputes.refuses();
   for (const std::string& name : disputed) {
     disputes.Report(client.commons.context, Door::kRedis, name);
@@ -50,7 +60,7 @@ std::vector<LeaseAction> ReportDisputes(Client& client, const Rehearsal& rehears
     if (may_be_holder && lost != nullptr && !lost->came_late_at)
       may_be_holder = !disputes.MayTakeForLate(name, lost->lease);
     if (requests.empty() || std::ranges::any_of(requests, &LockRequest::frees))
-      client.grants.NoteLate(name, rehearsal.ViewOf(name).lease.value_or(LeaseFacts{}).id);
+      client.grants.NoteLate(name, view_of(name).lease.value_or(LeaseFacts{}).id);
   }
   // A refused script frees none of its locks, and a refused command none of those that it names.
   std::set<std::string> left = requests.empty() ? rehearsal.touched() : std::set<std::string>{};
@@ -61,8 +71,7 @@ std::vector<LeaseAction> ReportDisputes(Client& client, const Rehearsal& rehears
   }
   std::vector<LeaseAction> contests;
   for (const std::string& name : left) {
-    const auto peeked = client.gateway().Peek(client.steps.caller(), DescribeLease{name});
-    const LeaseView lock = peeked.has_value() ? std::get<LeaseView>(peeked->reply) : LeaseView{};
+    const LeaseView lock = view_of(name);
     // [U1] A lease that knows its last renewal proves that all servers know the call.
     if (may_be_holder && IsOfTenant(lock, client.steps.caller()) &&
         lock.lease->renewed != paxos::CommandIndex{})

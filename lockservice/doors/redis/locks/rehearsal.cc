@@ -94,8 +94,7 @@ LockOutcome Rehearsal::Decide(const LockRequest& request) {
 LockOutcome Rehearsal::Replace(const LockRequest& request) {
   LockOutcome outcome = Look(request);
   const Lock& lock = locks_.at(request.names.front());
-  if (lock.form == Form::kCompanion && request.verb != Verb::kReplace &&
-      !lock.view.lease->deadline) {
+  if (lock.form == Form::kCompanion && !lock.view.lease->deadline) {
     Put({request.names.front(), request.value, request.ttl});  // a counter must not become a lock
     outcome.is_done = true;
     return outcome;
@@ -236,6 +235,8 @@ void Rehearsal::MoveChangesTo(lockservice::detail::ScriptCommit& commit) {
     return open != nullptr && open->take->claims.empty();
   });
   commit.together.steps = std::move(steps_);
+  if (client_.gateway().feed().level >= kTakeoversLevel)
+    commit.counters = std::move(counters_);  // [U1]
   for (auto& [name, change] : notes_) commit.notes.push_back(std::move(change));
   for (auto& [name, write] : companions_) commit.companions.push_back(std::move(write));
 }

@@ -62,6 +62,8 @@ class Rehearsal {
   void Rewrite(const lockservice::detail::NewNote& change);
   // The key must be free, or a companion.
   void Put(lockservice::detail::CompanionWrite write);
+  void NoteCounter(const std::string& name) { counters_.push_back(name); }
+  void Excuse(const std::string& name) { std::erase(disputed_, name); }
 
   // As Planner::Disputed, for all requests so far, also if the operator lets them pass.
   [[nodiscard]] const std::vector<std::string>& disputed() const { return disputed_; }
@@ -87,6 +89,7 @@ class Rehearsal {
   std::vector<ActTogether::Step> steps_;
   std::map<std::string, lockservice::detail::NewNote> notes_;
   std::map<std::string, lockservice::detail::CompanionWrite> companions_;
+  std::vector<std::string> counters_;
   std::vector<std::string> disputed_;
   std::set<std::string> touched_;
   std::set<std::string> tokens_due_;

@@ -22,6 +22,7 @@ constexpr std::size_t kAnswersBytesMax = std::size_t{4} << 20;
 // Who waits is nothing that a Redis client can see.
 LockStanding AsWatched(const std::string& name, const LeaseView& view) {
   LockStanding standing = StandingOf(name, view, 0);
+  if (standing.renewed != paxos::CommandIndex{}) standing.token = {};  // FENCE changes no key
   if (view.saved && ShowsCompanion(view)) standing.renewed = view.saved->version;
   return standing;
 }
@@ -160,7 +161,7 @@ void Transaction::RunAlone(LockRequest request) {
 void Transaction::RunScript(std::shared_ptr<const std::string> text, const ScriptCall& call) {
   if (!client_.HasRights()) return client_.Refuse({paxos::ErrorCode::kNotPermitted, ""});
   if (!client_.IsServed()) return;
-  if (!client_.gateway().feed().has_contenders)  // [U1] its steps could stop halfway
+  if (client_.gateway().feed().level < kContendersLevel)  // [U1] its steps could stop halfway
     return client_.Refuse({paxos::ErrorCode::kUnavailable, std::string(kNotUpgraded)});
   Attempt(std::make_shared<Run>(Run{.script = std::move(text), .call = call}));
 }
@@ -252,7 +253,7 @@ void Transaction::Commit(const std::shared_ptr<Run>& run, paxos::Result<std::str
   run->answers = *std::move(answers);
   const ScriptCommit& commit = run->commit;
   if (commit.size() == 0) return client_.Out().Raw(run->answers);
-  const bool has_scripts = client_.gateway().feed().has_scripts;  // [U1]
+  const bool has_scripts = client_.gateway().feed().level >= kForceLevel;  // [U1]
   if (!has_scripts && commit.size() > commit.together.steps.size())
     return client_.Refuse({paxos::ErrorCode::kUnavailable, std::string(kNotUpgraded)});
   if (!TakeTurn(run)) return;

@@ -51,6 +51,12 @@ paxos::Status CannotChange() {
       "that a client of another door waits for");
 }
 
+paxos::Status HasOtherValue() {
+  return Wrong(
+      "the script writes a key that has a value of another door. If that is its counter, delete "
+      "the key here, and run a script that only calls INCRBY on it");
+}
+
 }  // namespace
 
 paxos::Status StoresData(const std::string& what) {
@@ -130,15 +136,19 @@ bool ScriptKeys::Holds(const std::string& name) const {
           (lock.view.holder->token == Token{} && !taken_over_.contains(name)));
 }
 
-// As a lock it would end with its client's session, or by a break, and then count anew.
+bool ScriptKeys::HoldsAny() const {
+  return std::ranges::any_of(used_, std::bind_front(&ScriptKeys::Holds, this));
+}
+
+// It would count anew if it ended with its client's session, or by a break.
 bool ScriptKeys::IsCounter(const std::string& name) const {
   const Rehearsal::Lock& lock = LockOf(name);
   const auto end_of = [this](const std::string& each) {
     return LockOf(each).view.lease.value_or(LeaseFacts{}).deadline.value_or(paxos::LogTime::max());
   };
-  return lock.form == Form::kPlain && !lock.is_awaited && lock.view.holder &&
-         IntegerOf(lock.view.holder->note) &&
-         std::ranges::count(call_.argv, lock.view.holder->note) == 0 &&
+  const auto number = lock.view.holder ? IntegerOf(lock.view.holder->note) : std::nullopt;
+  return lock.form == Form::kPlain && number &&
+         (number <= 1 || std::ranges::count(call_.argv, lock.view.holder->note) == 0) &&
          std::ranges::any_of(used_, [&](const std::string& other) {
            return Holds(other) && end_of(other) < end_of(name);
          });
@@ -166,6 +176,7 @@ paxos::Result<LockOutcome> ScriptKeys::Play(const LockRequest& request) {
     return CannotChange();
   for (const std::string& name : request.names) {
     seen_.insert(name);
+    if (request.takes() && outcome->is_done) written_.insert(name);
     if (!request.frees() || LockOf(name).view.holder) continue;
     freed_.insert(name);
     set_.erase(name);
@@ -190,16 +201,12 @@ paxos::Status ScriptKeys::Set(const std::string& name, const std::string& value,
   if (!seen_.contains(name) || KeyOfName(name).starts_with(redisson::kAnswerPrefix))
     return Create(name, value, ttl);
   set_.insert(name);
-  written_.insert(name);
   return Do({.verb = Verb::kTry, .value = value, .ttl = ttl.value_or(kEndless)}, name);
 }
 
 // The script has found the key free, and would overwrite a value that it has never seen.
 paxos::Status ScriptKeys::Create(const std::string& name, const std::string& value, Ttl ttl) {
-  if (StoredValueOf(name) != nullptr)
-    return Wrong(
-        "the script writes a key that has a value of another door. If that is its counter, run a "
-        "script that only calls INCRBY on it");
+  if (StoredValueOf(name) != nullptr) return HasOtherValue();
   has_created_ = true;
   rehearsal_.Put({name, value, ttl});
   return paxos::Status::Ok();
@@ -215,24 +222,30 @@ paxos::Status ScriptKeys::Overwrite(const std::string& name, const std::string& 
     return CannotChange();
   written_.insert(name);
   // A lock without a TTL has its end in its value, which a successor reads and then compares.
+  // [U1] Until FENCE can draw a new token, a short word is too weak a sign.
   const std::string owner = proofs_.contains(name) ? proofs_.at(name) : "";
+  const bool is_sign =
+      client_.gateway().feed().level >= kTakeoversLevel || owner.size() >= 2 * kIdBytesMin;
   const bool seems_own =
-      IsFieldOf(value, owner) || IsBesideItsLock(name) ||
+      (is_sign && IsFieldOf(value, owner)) || IsBesideItsLock(name) ||
       (proofs_.contains(name) && owner == lock.view.holder->note && TtlLeft(name) != kEndless);
   if (lock.form == Form::kPlain && (seems_own || lock.view.holder->token == Token{})) {
     rehearsal_.Rewrite({name, value});
     return ttl ? Do({.verb = Verb::kKeep, .value = value, .ttl = *ttl}, name) : paxos::Status::Ok();
   }
-  // A key that each holder of a lock reads and rewrites must not keep the next holder out, although
-  // it is disputed whenever it has expired.
-  const auto is_its_lock = [this](const std::string& other) {
-    return Holds(other) || (LockOf(other).view.is_free && !freed_.contains(other));
-  };
-  if (seen_.contains(name) && std::ranges::any_of(seen_, is_its_lock))
-    rehearsal_.NoteCompared(name);
   taken_over_.insert(name);
-  const std::chrono::milliseconds left = ttl.value_or(TtlLeft(name));
-  return Do({.verb = Verb::kReplace, .value = value, .ttl = left, .replaces_any = true}, name);
+  const LockRequest take_over{.verb = Verb::kReplace,
+                              .value = value,
+                              .ttl = ttl.value_or(TtlLeft(name)),
+                              .replaces_any = true};
+  // A key that each holder of a lock reads and rewrites must not keep the next holder out, although
+  // it is disputed whenever it has expired. The script may take that lock later.
+  if (seen_.contains(name) && HoldsAny()) rehearsal_.NoteCompared(name);
+  paxos::Status done = Do(take_over, name);
+  if (done.ok() || !seen_.contains(name)) return done;
+  refused_without_lock_.emplace(name, done);
+  rehearsal_.NoteCompared(name);
+  return Do(take_over, name);
 }
 
 paxos::Result<std::int64_t> ScriptKeys::Add(const std::string& name, std::int64_t amount) {
@@ -240,8 +253,6 @@ paxos::Result<std::int64_t> ScriptKeys::Add(const std::string& name, std::int64_
   const KeyRecord* stored = view.is_free && !seen_.contains(name) ? StoredValueOf(name) : nullptr;
   if (stored != nullptr && lockservice::detail::MayBecomeCompanion(*stored))
     rehearsal_.Put({name, stored->bytes});
-  if (!view.is_free && LockOf(name).form != Form::kCompanion && StoredValueOf(name) != nullptr)
-    return Wrong("the script counts in a lock whose name also has a value of another door");
   std::optional<std::int64_t> sum = view.holder ? IntegerOf(view.holder->note) : 0;
   if (!sum || __builtin_add_overflow(*sum, amount, &*sum))
     return Wrong("value is not an integer or out of range");
@@ -278,15 +289,19 @@ paxos::Status ScriptKeys::SetEntries(const std::string& name, const std::string&
 }
 
 paxos::Status ScriptKeys::End() {
+  for (const auto& [name, refusal] : refused_without_lock_) {
+    if (!HoldsAny()) return refusal;
+    rehearsal_.Excuse(name);
+  }
   for (const std::string& name : written_) {
     const Rehearsal::Lock lock = LockOf(name);
-    const std::chrono::milliseconds ttl = TtlLeft(name);
-    if (!lock.view.holder || !(IsCounter(name) || (set_.contains(name) && ttl == kEndless)))
-      continue;
+    if (IsCounter(name) && StoredValueOf(name) != nullptr) return HasOtherValue();
+    if (IsCounter(name)) rehearsal_.NoteCounter(name);
+    if (!lock.view.holder || !set_.contains(name) || TtlLeft(name) != kEndless) continue;
     if (lock.form == Form::kHash) return StoresData("writes a hash without a TTL");
     rehearsal_.NoteCompared(name);
     paxos::Status stored = Delete(name);
-    if (stored.ok()) stored = Create(name, lock.view.holder->note, ttl);
+    if (stored.ok()) stored = Create(name, lock.view.holder->note, kEndless);
     if (!stored.ok()) return stored;
   }
   for (const std::string& name : seen_) {

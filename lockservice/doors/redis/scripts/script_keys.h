@@ -10,7 +10,7 @@
 //   is another lock            takes it over under a new token, if it is the same user's
 //
 // A wrong guess of the holder gives no two values one token. A number that the script computes, and
-// that outlasts a lock of the script, is a counter, and becomes a companion in any case.
+// that outlasts a lock of the script, is a counter (ScriptCommit::counters).
 //
 // After an error, the script must be refused as a whole.
 #pragma once
@@ -77,6 +77,7 @@ class ScriptKeys {
   [[nodiscard]] bool IsBesideItsLock(const std::string& name) const;
   [[nodiscard]] bool HasFoundTicket(const std::string& name) const;
   [[nodiscard]] bool Holds(const std::string& name) const;
+  [[nodiscard]] bool HoldsAny() const;
   [[nodiscard]] bool IsCounter(const std::string& name) const;
   [[nodiscard]] const KeyRecord* StoredValueOf(const std::string& name) const;
 
@@ -90,11 +91,12 @@ class ScriptKeys {
   std::set<std::string> freed_;
   std::set<std::string> set_;  // taken without NX
   std::set<std::string> taken_over_;
-  std::set<std::string> written_;              // as locks, in any way but with NX
+  std::set<std::string> written_;              // as locks
   bool has_lock_ = false;                      // it has used a key that is held
   bool has_created_ = false;                   // a companion
   std::map<std::string, std::string> proofs_;  // the word by which it has named each holder
-  std::set<std::uint64_t> own_commands_;       // that have granted or last renewed those keys
+  std::map<std::string, paxos::Status> refused_without_lock_;
+  std::set<std::uint64_t> own_commands_;  // that have granted or last renewed those keys
 };
 
 }  // namespace lockservice::doors::redis

@@ -191,24 +191,77 @@ TEST_F(RedisScriptKeysTest, NoFormOfCounterEndsWithItsClientOrABreak) {
   for (const std::string count :
        {"r('incr', 'c') r('expire', 'c', 999)",
         "r('set', 'c', (r('get', 'c') or 0) + 1, 'ex', 999)",
-        "r('set', 'c', 0, 'nx', 'ex', 999) r('incr', 'c')", "r('setnx', 'c', 0) r('incr', 'c')"}) {
+        "r('set', 'c', 0, 'nx', 'ex', 999) r('incr', 'c')", "r('setnx', 'c', 0) r('incr', 'c')",
+        "if not r('set', 'c', 1, 'nx') then r('incr', 'c') end"}) {
     for (const std::string number : {"1", "2", "3"}) {
       Eval(kTake + count, "holder" + number);
       table_.Native(Break{.name = "c", .at_once = true});
       EndAllLeases();
-      EXPECT_EQ(ValueOf("c"), number) << count;
+      EXPECT_EQ(bob_.Ask("GET c"), "$1\r\n" + number + "\r\n") << count;
     }
     EXPECT_EQ(bob_.Ask("DEL k c"), kOne);
   }
 }
 
-TEST_F(RedisScriptKeysTest, ACounterThatIsALockPassesToTheNextHolderAsACompanion) {
+TEST_F(RedisScriptKeysTest, ALockThatLooksLikeACounterStillExcludesUntilItsTtlEnds) {
   bob_.Ask("SET c 41 NX EX 999");
   Eval(kTake + "r('set', 'c', (r('get', 'c') or 0) + 1, 'keepttl')");
-  EXPECT_TRUE(IsFree("c"));
-  EXPECT_EQ(ValueOf("c"), "42");
+  EXPECT_EQ(HolderOf("c").note, "42");
+  EXPECT_FALSE(IsFree("c"));
   Advance(1100s);
-  EXPECT_EQ(ValueOf("c"), "");
+  EXPECT_TRUE(IsFree("c"));
+}
+
+TEST_F(RedisScriptKeysTest, ACounterStaysGuardedWhoeverWritesANumberToIt) {
+  Eval(kCount);
+  table_.Native(Transact{.writes = {AddToValue{"c", 100}}});
+  table_.Native(Transact{.writes = {PutValue{"c", "200"}}});
+  table_.Native(LeaseCall{{Door::kEtcd}, EditKeys{.steps = {PutKey{"c", "300"}}}});
+  EXPECT_EQ(bob_.Ask("GETSET c 400"), "$3\r\n300\r\n");
+  table_.Native(Transact{.writes = {DeleteValue{"c"}}});
+  EndAllLeases();
+  EXPECT_EQ(Eval(kCount), ":401\r\n");
+}
+
+TEST_F(RedisScriptKeysTest, AFreeKeyThatAScriptDoesNotTakeIsNoProofForADisputedLock) {
+  ann_.Ask("SET k ann NX PX 10");
+  Advance(1s);
+  bob_.Ask("SET k bob NX EX 99");
+  EXPECT_EQ(CodeOf(Eval("if r('exists', 'c', 'k') == 1 then r('set', 'k', 'done', 'px', 5) end")),
+            "-ERR");
+  EXPECT_EQ(HolderOf("k").note, "bob");
+}
+
+TEST_F(RedisScriptKeysTest, ATtlThatIsWrittenBackAsksForNoEnd) {
+  ann_.Ask("SET k ann NX PX 5400");
+  Eval("r('set', 'k', r('get', 'k') .. ':2', 'ex', r('ttl', 'k'))");
+  Advance(10s);
+  bob_.Ask("SET k bob NX EX 99");
+  ann_.Ask("DEL k");
+  EXPECT_EQ(HolderOf("k").note, "bob");
+}
+
+TEST_F(RedisScriptKeysTest, AConnectionIsKnownToBeLateHoweverManyTokensItsGrantHad) {
+  ann_.Ask("SET k ann:0 NX EX 5");
+  for (int beat = 1; beat < 200; ++beat) {
+    const std::string value = "ann:" + std::to_string(beat);
+    Eval("r('get', 'k') r('set', 'k', '" + value + "', 'keepttl')");
+    Fence(value);
+  }
+  Advance(10s);
+  bob_.Ask("SET k bob NX EX 99");
+  ann_.Ask("DEL k");
+  bob_.Ask("PEXPIRE k 200000");
+  ann_.Ask("DEL k");
+  EXPECT_EQ(HolderOf("k").note, "bob");
+}
+
+TEST_F(RedisScriptKeysTest, AFenceDoesNotTripAWatch) {
+  ann_.Ask("SET k ann NX EX 99");
+  Eval("r('set', 'k', r('get', 'k') .. ':2', 'keepttl')");
+  ann_.Ask("WATCH k\r\nMULTI\r\nDEL k");
+  Fence("ann:2");
+  EXPECT_EQ(ann_.Ask("EXEC"), "*1\r\n:1\r\n");
 }
 
 TEST_F(RedisScriptKeysTest, ALockMayHaveANumberAsItsValue) {
@@ -271,8 +324,7 @@ TEST_F(RedisScriptKeysTest, ACounterIsAValueThatOutlivesItsLockAndThatAnOperator
   EXPECT_EQ(Eval(kCount), ":2\r\n");
   Advance(10s);
   table_.Native(Transact{.writes = {AddToValue{"c", 100}}});
-  EXPECT_EQ(CodeOf(Eval("r('get', 'c') " + kCount)), "-ERR");
-  EXPECT_EQ(Eval(kCount), ":103\r\n");
+  EXPECT_EQ(Eval("r('get', 'c') " + kCount), ":103\r\n");
 }
 
 TEST_F(RedisScriptKeysTest, RunsAgainIfAValueChangesBeforeItsCommit) {
