@@ -6,6 +6,10 @@
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#define WITH_INSTRUCTION __attribute__((target("sse4.2")))
+#elif defined(__AARCH64EL__) && defined(__linux__)
+#include <sys/auxv.h>
+#define WITH_INSTRUCTION
 #endif
 
 namespace paxos {
@@ -68,9 +72,46 @@ std::uint32_t ByTable(std::string_view bytes, std::uint32_t seed) {
   return ~crc;
 }
 
-#if defined(__x86_64__)
+#if defined(WITH_INSTRUCTION)
 
 namespace {
+
+#if defined(__x86_64__)
+
+bool AskProcessor() { return __builtin_cpu_supports("sse4.2") != 0; }
+
+WITH_INSTRUCTION std::uint64_t Add64(std::uint64_t crc, std::uint64_t word) {
+  return _mm_crc32_u64(crc, word);
+}
+WITH_INSTRUCTION std::uint32_t Add32(std::uint32_t crc, std::uint32_t word) {
+  return _mm_crc32_u32(crc, word);
+}
+WITH_INSTRUCTION std::uint32_t Add8(std::uint32_t crc, std::uint8_t byte) {
+  return _mm_crc32_u8(crc, byte);
+}
+
+#else
+
+bool AskProcessor() {
+  static const bool has_crc = (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
+  return has_crc;
+}
+
+// The intrinsics of clang++ 14 exist only if the whole file is compiled for processors with them.
+std::uint64_t Add64(std::uint64_t crc, std::uint64_t word) {
+  asm(".arch_extension crc\n crc32cx %w0, %w0, %x1" : "+r"(crc) : "r"(word));
+  return crc;
+}
+std::uint32_t Add32(std::uint32_t crc, std::uint32_t word) {
+  asm(".arch_extension crc\n crc32cw %w0, %w0, %w1" : "+r"(crc) : "r"(word));
+  return crc;
+}
+std::uint32_t Add8(std::uint32_t crc, std::uint8_t byte) {
+  asm(".arch_extension crc\n crc32cb %w0, %w0, %w1" : "+r"(crc) : "r"(byte));
+  return crc;
+}
+
+#endif
 
 // The instruction takes three cycles, and one can start in each. So three stripes of a long input
 // are summed side by side, and joined afterwards.
@@ -102,31 +143,30 @@ std::uint64_t LoadWord(const char* bytes) {
 
 }  // namespace
 
-bool HasInstruction() { return __builtin_cpu_supports("sse4.2") != 0; }
+bool HasInstruction() { return AskProcessor(); }
 
-__attribute__((target("sse4.2"))) std::uint32_t ByInstruction(std::string_view bytes,
-                                                              std::uint32_t seed) {
+WITH_INSTRUCTION std::uint32_t ByInstruction(std::string_view bytes, std::uint32_t seed) {
   std::uint64_t crc = static_cast<std::uint32_t>(~seed);
   for (; bytes.size() >= 3 * kStripeBytes; bytes.remove_prefix(3 * kStripeBytes)) {
     std::uint64_t second = 0;
     std::uint64_t third = 0;
     for (const char* at = bytes.data(); at < bytes.data() + kStripeBytes; at += sizeof crc) {
-      crc = _mm_crc32_u64(crc, LoadWord(at));
-      second = _mm_crc32_u64(second, LoadWord(at + kStripeBytes));
-      third = _mm_crc32_u64(third, LoadWord(at + 2 * kStripeBytes));
+      crc = Add64(crc, LoadWord(at));
+      second = Add64(second, LoadWord(at + kStripeBytes));
+      third = Add64(third, LoadWord(at + 2 * kStripeBytes));
     }
     crc = SkipStripe(SkipStripe(crc) ^ second) ^ third;
   }
   for (; bytes.size() >= sizeof crc; bytes.remove_prefix(sizeof crc))
-    crc = _mm_crc32_u64(crc, LoadWord(bytes.data()));
+    crc = Add64(crc, LoadWord(bytes.data()));
   auto narrow = static_cast<std::uint32_t>(crc);
   if (bytes.size() >= sizeof(std::uint32_t)) {
     std::uint32_t word = 0;
     std::memcpy(&word, bytes.data(), sizeof word);
-    narrow = _mm_crc32_u32(narrow, word);
+    narrow = Add32(narrow, word);
     bytes.remove_prefix(sizeof word);
   }
-  for (const char byte : bytes) narrow = _mm_crc32_u8(narrow, static_cast<std::uint8_t>(byte));
+  for (const char byte : bytes) narrow = Add8(narrow, static_cast<std::uint8_t>(byte));
   return ~narrow;
 }
 
@@ -148,3 +188,5 @@ std::uint32_t Crc32c(std::string_view bytes, std::uint32_t seed) {
 }
 
 }  // namespace paxos
+
+#undef WITH_INSTRUCTION
