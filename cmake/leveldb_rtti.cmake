@@ -1,18 +1,20 @@
-# The storage derives from LevelDB's classes, and so needs their type information. LevelDB's own build leaves
-# that out. Without this check, the user would learn it from the linker, at the end of the build.
+# quorate_derives_from_leveldb(<file>...): these files of the current folder define classes that derive from
+# LevelDB's. LevelDB's own build, vcpkg's and Conan's leave out type information, so the files must do without it too.
+# Distributions keep it, and there the files stay as they are: sanitizers check virtual calls by it.
 include(CheckCXXSourceCompiles)
 block()
   set(CMAKE_REQUIRED_LIBRARIES leveldb::leveldb)
+  unset(QUORATE_LEVELDB_HAS_RTTI CACHE)  # this run may have found another LevelDB
   check_cxx_source_compiles([[
     #include <leveldb/env.h>
     struct Derived : leveldb::EnvWrapper { using EnvWrapper::EnvWrapper; };
     int main() { static Derived derived(leveldb::Env::Default()); }
   ]] QUORATE_LEVELDB_HAS_RTTI)
 endblock()
-if(NOT QUORATE_LEVELDB_HAS_RTTI)
-  unset(QUORATE_LEVELDB_HAS_RTTI CACHE)  # the next run may find another one
-  message(FATAL_ERROR
-    "A class that derives from leveldb::Env does not link with the LevelDB of ${leveldb_DIR}. Most likely that "
-    "was built without RTTI, as LevelDB's own CMakeLists.txt does it. Use your distribution's package, or take "
-    "-fno-rtti out of that file and build LevelDB again. CMakeFiles/CMakeError.log has the linker's words.")
-endif()
+
+function(quorate_derives_from_leveldb)
+  if(NOT QUORATE_LEVELDB_HAS_RTTI)
+    set_source_files_properties(${ARGN} PROPERTIES
+      COMPILE_OPTIONS -fno-rtti SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+  endif()
+endfunction()

@@ -117,6 +117,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_L
 endif()
 target_link_libraries(paxos_test PRIVATE quorate_scenario Boost::serialization)
 target_link_libraries(storage_test PRIVATE SQLite::SQLite3)
+quorate_derives_from_leveldb(storage/failing_reads_test.cc)
 target_link_libraries(net_test PRIVATE quorate::service SQLite::SQLite3)
 target_link_libraries(lockservice_test PRIVATE quorate_lock_sim)
 target_link_libraries(sim_test PRIVATE quorate_paxsim quorate_scenario)
@@ -551,9 +552,9 @@ foreach(wanted IN ITEMS paxos storage,net service,sim)
   set_tests_properties(EmbedTest.ConfiguresWith/${wanted} PROPERTIES LABELS install)
 endforeach()
 
-add_test(NAME EmbedTest.ALevelDbWithoutRttiIsRefusedWithTheReason
+add_test(NAME EmbedTest.TheStorageLinksWithALevelDbWithoutRtti
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/leveldb_without_rtti_test ${CMAKE_CURRENT_BINARY_DIR}/without_rtti)
-set_tests_properties(EmbedTest.ALevelDbWithoutRttiIsRefusedWithTheReason PROPERTIES LABELS install)
+set_tests_properties(EmbedTest.TheStorageLinksWithALevelDbWithoutRtti PROPERTIES LABELS install)
 
 add_test(NAME EmbedTest.PackagesAreHardened COMMAND sh -c [[
   cmake -S "$0" --preset package -B "$1" -DQUORATE_COMPONENTS=paxos &&
