@@ -8,6 +8,7 @@
 #include "net/peers/greeter.h"
 #include "net/shared_port.h"
 #include "net/streams/listening_socket.h"
+#include "net/streams/socket_inbox.h"
 #include "net/streams/socket_stream.h"
 #include "net/tls/tls.h"
 
@@ -29,6 +30,7 @@ class Listener::Port final : public GreeterEvents, public std::enable_shared_fro
       : runtime_(runtime), options_(options), greeting_(std::move(greeting)), events_(events) {}
   ~Port() override {
     if (routed_) options_.shared_port->Remove(*routed_);
+    if (inbox_) options_.transport->StopListening(ShortText(options_.address));
     if (socket_ != nullptr) socket_->Close();
   }
   Port(const Port&) = delete;
@@ -49,6 +51,7 @@ class Listener::Port final : public GreeterEvents, public std::enable_shared_fro
   void OnGreetingFailed(Greeter& greeter, GreetingFailure how, const Status& why) override;
 
  private:
+  Status OpenTransport(const ListeningOptions& listening);
   void Greet(AcceptedSocket accepted);
   void OnRefusal(const Address& remote, const Status& why);
   void RouteChannels(ClusterId cluster);
@@ -61,7 +64,8 @@ class Listener::Port final : public GreeterEvents, public std::enable_shared_fro
   const Greeting greeting_;
   ListenerEvents& events_;
   std::shared_ptr<ListeningSocket> socket_;
-  std::optional<ClusterId> routed_;  // by the shared port
+  std::optional<detail::SocketInbox> inbox_;  // while the transport listens
+  std::optional<ClusterId> routed_;           // by the shared port
   std::map<Greeter*, std::unique_ptr<Greeter>> greeters_;
   std::string refusal_;  // the last
   Instant next_sweep_{};
@@ -78,6 +82,7 @@ Status Listener::Port::Open() {
       .on_socket = [this](AcceptedSocket accepted) { Greet(std::move(accepted)); },
       .is_for_clients = options_.is_for_clients,
       .on_refusal = std::bind_front(&Port::OnRefusal, this)};
+  if (options_.transport != nullptr) return OpenTransport(listening);
   if (options_.shared_port != nullptr) {
     const ClusterId cluster = greeting_.ours().cluster;
     if (cluster != detail::kTrunkCluster) listening.reserved = options_.shared_port->reserved();
@@ -91,6 +96,18 @@ Status Listener::Port::Open() {
   if (!opened.has_value()) return opened.error();
   socket_ = *std::move(opened);
   return Status::Ok();
+}
+
+Status Listener::Port::OpenTransport(const ListeningOptions& listening) {
+  socket_ = std::make_shared<ListeningSocket>(runtime_, listening);
+  inbox_.emplace(runtime_, [this](const Result<int>& socket) {
+    if (!socket) return events_.OnGreetingFailed("the transport", socket.error());
+    socket_->HandOver(*socket);
+  });
+  const std::string address = ShortText(options_.address);
+  const Status listens = options_.transport->Listen(address, inbox_->slot());
+  if (!listens.ok()) inbox_.reset();
+  return listens.Annotate("listen on " + address);
 }
 
 void Listener::Port::Greet(AcceptedSocket accepted) {

@@ -13,6 +13,7 @@
 #include "net/connection.h"
 #include "net/peers/greeting.h"
 #include "quorate/result.h"
+#include "quorate/transport.h"
 
 namespace paxos::net {
 
@@ -60,6 +61,9 @@ struct ListenerOptions {
   // Internal. Its connections come out of the budget of the process (net/client_budget.h), and it
   // tells OnGreetingFailed whom it turns away.
   bool is_for_clients = false;
+
+  // If set, it listens at `address`, and no port is bound.
+  std::shared_ptr<PeerTransport> transport{};
 };
 
 class Listener {

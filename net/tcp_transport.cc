@@ -61,6 +61,7 @@ PeerDialerOptions TcpTransport::MakeDialerOptions() const {
   dialer.dial.connection = MakeConnectionOptions();
   dialer.dial.tls = options_.tls;
   dialer.dial.trunks = options_.trunks;
+  dialer.dial.transport = options_.sockets;
   dialer.dial.falls_back_to_plain = options_.admits_plain;
   return dialer;
 }
@@ -74,6 +75,7 @@ Status TcpTransport::Start(PeerEvents& events) {
   listen.connections_per_address_max = options_.connections_max;
   listen.connection = MakeConnectionOptions();
   listen.shared_port = options_.shared_port;
+  listen.transport = options_.sockets;
   listen.tls = options_.tls;
   listen.admits_plain_from_afar = options_.admits_plain;
   listen.admits_plain_from_loopback = options_.admits_plain;

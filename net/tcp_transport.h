@@ -162,6 +162,9 @@ struct TcpTransportOptions {
   std::shared_ptr<detail::Trunks> trunks{};
   // A direct link on which nothing comes for so long is closed. Only tests change it.
   Duration silence_max = detail::kSilenceMax;
+
+  // If set, it makes all sockets.
+  std::shared_ptr<PeerTransport> sockets{};
 };
 
 struct TcpTransportStats {

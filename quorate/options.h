@@ -14,6 +14,7 @@
 #include "paxos/members/change.h"
 #include "paxos/session/client_validity.h"
 #include "paxos/session/server_options.h"
+#include "quorate/transport.h"
 #include "storage/storage_options.h"
 
 namespace boost::asio {
@@ -63,8 +64,7 @@ struct ServiceOptions {
 
   // Time-outs and bounds. The service itself sets who the node and its members are, its levels, and
   // its seeds. `replica.alpha` counts only for Init. Give all servers equal `sessions`, and never
-  // change those. A `replica.batch_bytes_max` above 256 KiB allows calls of half that size, and
-  // needs a smaller alpha.
+  // change those. `election_timeout`, `call_bytes_max` and `read_lease` count more than this.
   SessionServerOptions tuning{};
   storage::StorageOptions storage{};
 
@@ -124,6 +124,18 @@ struct ServiceOptions {
   // An address such as "0.0.0.0:7280", at which one more thread serves /metrics, /readyz and /livez
   // in plain HTTP. Whoever reaches it sees names and figures, but no data, and can change nothing.
   std::string http{};
+
+  // Followers that have not heard their leader for one to two times this elect another. Heartbeats
+  // go five times as often. Give all servers the same, at least ten times their longest round trip.
+  // 0: as in `tuning`, 250 ms.
+  Duration election_timeout{};
+  // The largest call or question, up to 4 MiB, and the same on all servers. Init and Restore fit
+  // the cluster to it, and later it can be at most about what they were given. See also
+  // ClientOptions::call_bytes_max. 0: as in `tuning`, 128 KiB.
+  std::size_t call_bytes_max = 0;
+
+  // Makes the connections between the servers, in place of TCP. Clients keep to TCP. Not on a Host.
+  std::shared_ptr<net::PeerTransport> transport{};
 };
 
 // For Service::Init. Each founder is given the same `cluster` and `servers`.
@@ -185,8 +197,8 @@ struct ClientOptions {
   // Internal: set by a GroupsClient, and by a Host.
   std::shared_ptr<detail::SharedConnections> shared{};
 
-  // A larger call or question is refused at once. Raise it to no more than all servers take: half
-  // of their `tuning.replica.batch_bytes_max`, up to 4 MiB. A server refuses a call that fits none
+  // A larger call or question is refused at once. Raise it to no more than all servers take
+  // (ServiceOptions::call_bytes_max). A server refuses a call that fits none
   // of its slots. Raise it only when no server runs 0.5, which would close the connection.
   std::size_t call_bytes_max = std::size_t{128} << 10;
 };

@@ -14,6 +14,7 @@
 #include "net/runtime.h"
 #include "net/socket.h"
 #include "net/starting.h"
+#include "net/streams/socket_inbox.h"
 #include "net/streams/socket_stream.h"
 #include "net/trunk/trunks.h"
 
@@ -48,6 +49,7 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
   void GreetOnChannel();
   void Greet(std::unique_ptr<Connection> connection);
   void DialDirectly();
+  void AskTransport();
   void OnFound(const Lookup::Found& found);
   void TryNext();
   void OnNoAnswer(const std::string& why);
@@ -68,6 +70,7 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
   std::shared_ptr<detail::Bell> trunk_news_;
   bool has_begun_anew_ = false;
   std::unique_ptr<Lookup> lookup_;
+  std::optional<detail::SocketInbox> inbox_;
   Address tried_{};  // last
   std::deque<Address> untried_;
   int fd_ = -1;
@@ -97,7 +100,19 @@ void Dial::Attempt::GreetOnChannel() {
   Greet(std::make_unique<Connection>(runtime_, std::move(channel_), tls_, options_.connection));
 }
 
+void Dial::Attempt::AskTransport() {
+  deadline_.SetAfter(options_.connect_time_max, [this] { FailToConnect("no answer in time"); });
+  inbox_.emplace(runtime_, [this](const Result<int>& socket) {
+    if (!socket) return FailToConnect(socket.error().message());
+    deadline_.Cancel();
+    inbox_.reset();
+    Greet(ConnectionOver(*socket));
+  });
+  options_.transport->Connect(ShortText(address_), inbox_->slot());
+}
+
 void Dial::Attempt::DialDirectly() {
+  if (options_.transport != nullptr) return AskTransport();
   if (IsNumeric(address_)) return OnFound(std::vector{address_});
   deadline_.SetAfter(options_.lookup_time_max,
                      [this] { FailToConnect("the name was not found in time"); });
@@ -182,6 +197,7 @@ bool Dial::Attempt::FindsStarting() const {
 
 void Dial::Attempt::FallBackToPlain() {
   tls_.reset();
+  if (options_.transport != nullptr) return AskTransport();
   untried_.push_front(tried_);
   TryNext();
 }
@@ -237,6 +253,7 @@ void Dial::Attempt::GiveUp() {
   if (trunk_news_ != nullptr) trunk_news_->TurnOff();
   channel_.reset();
   lookup_.reset();
+  inbox_.reset();
   permit_.reset();
   CloseSocket();
 }

@@ -9,6 +9,7 @@
 #include "net/connection.h"
 #include "net/peers/greeting.h"
 #include "quorate/result.h"
+#include "quorate/transport.h"
 
 namespace paxos::net {
 
@@ -51,6 +52,9 @@ struct DialOptions {
 
   // Internal. If set, the connection is a channel of one of these, unless the other side has none.
   std::shared_ptr<detail::Trunks> trunks{};
+
+  // If set, it makes the socket, in `connect_time_max`.
+  std::shared_ptr<PeerTransport> transport{};
 };
 
 class Dial {

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "net/service/server/admission.h"
-#include "net/service/server/call_size.h"
 #include "net/service/server/running_server.h"
+#include "net/service/server/tuning.h"
 #include "net/service/shortage.h"
 #include "net/tls/early_certificate.h"
 #include "quorate/admin.h"

@@ -20,6 +20,10 @@ Status CheckLeftToHost(const ServiceOptions& options) {
             "a group cannot have forks_for_snapshots, since each fork would pause and copy all "
             "groups. Make the groups smaller, or keep their state on disk"};
   }
+  if (options.transport != nullptr) {
+    return {ErrorCode::kInvalidArgument,
+            "a group cannot have a transport of its own, since all share their host's connections"};
+  }
   const std::string given =
       options.directory + options.tls + options.peer_listen + options.client_listen + options.http;
   if (given.empty() && options.io == nullptr && !options.stops_at_signals) return Status::Ok();

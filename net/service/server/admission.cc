@@ -4,9 +4,9 @@
 
 #include "net/service/client/inquiries.h"
 #include "net/service/names.h"
-#include "net/service/server/call_size.h"
 #include "net/service/server/history.h"
 #include "net/service/server/server.h"
+#include "net/service/server/tuning.h"
 #include "quorate/admin.h"
 #include "storage/making.h"
 
@@ -142,7 +142,7 @@ Result<Setup> PrepareJoiner(const ServiceOptions& options, const Joining& joinin
 }  // namespace
 
 Status detail::CheckGiven(const ServiceOptions& options) {
-  if (!options.directory.empty()) return Status::Ok();
+  if (!options.directory.empty()) return CheckFlatFields(options);
   return {ErrorCode::kInvalidArgument, "ServiceOptions::directory must name the data directory"};
 }
 
@@ -164,7 +164,7 @@ Result<Setup> detail::PrepareToFound(const ServiceOptions& options, const Foundi
                                      const Origin& origin) {
   if (Status given = CheckGiven(options); !given.ok()) return given;
   Result<Setup> setup = SetupOfFounderIn(origin, founding.cluster, founding.self, founding.servers,
-                                         options.tuning.replica.alpha);
+                                         TuningOf(options).replica.alpha);
   if (!setup) return setup.error();
   const Result<Setup> found = ReadSetupEvenIfNearlyMade(options.directory);
   const bool is_same = found && Encode(*found) == Encode(*setup);

@@ -6,6 +6,7 @@
 #include "net/service/host/hosted_group.h"
 #include "net/service/names.h"
 #include "net/service/server/protection.h"
+#include "net/service/server/tuning.h"
 #include "storage/files/file_system.h"
 
 namespace paxos::service::detail {
@@ -22,7 +23,7 @@ void WarnIfNotAtHost(const Log& log, const MemberInfo& known, const MemberInfo& 
 
 SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup& setup,
                                       const ServiceMachine& machine) {
-  SessionServerOptions sessions = options.tuning;
+  SessionServerOptions sessions = TuningOf(options);
   ReplicaOptions& replica = sessions.replica;
   replica.self = setup.self.node;
   replica.membership = setup.genesis().membership;
@@ -30,7 +31,6 @@ SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup
   replica.has_joined = setup.has_joined();
   replica.cluster = setup.cluster;
   replica.levels = {.core = kCoreLevel, .machine = LevelOf(options, machine)};
-  if (options.read_lease != Duration{}) replica.read_lease = options.read_lease;
   replica.gather_max = std::min(replica.gather_max, replica.heartbeat_interval);
   replica.seed = net::DrawFromSystem();
   replica.life = net::DrawFromSystem() | 1U;
@@ -44,14 +44,15 @@ SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup
 ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
                             std::shared_ptr<net::Tls> tls,
                             const std::function<void(const Status&)>& on_end) {
-  const Duration spare_delay_max = options.tuning.replica.heartbeat_interval / 4;
+  const Duration spare_delay_max = TuningOf(options).replica.heartbeat_interval / 4;
   return {.directory = options.directory,
           .genesis = setup.genesis(),
           .storage = options.storage,
           .transport = {.self = setup.self.node,
                         .cluster = setup.cluster,
                         .listen = *ListenAddress(options.peer_listen, setup.self.peer_address),
-                        .spare_delay = std::clamp(options.spare_delay, {}, spare_delay_max)},
+                        .spare_delay = std::clamp(options.spare_delay, {}, spare_delay_max),
+                        .sockets = options.transport},
           .tls = std::move(tls),
           .tls_folder = options.tls,
           .forks_for_snapshots = options.forks_for_snapshots,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/service/host/hosted_group.h"
+#include "net/service/server/tuning.h"
 #include "net/service/server/watched_machine.h"
 #include "net/slices.h"
 #include "net/starting.h"
@@ -47,6 +48,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
                                               const Setup& setup, ServiceMachine& machine,
                                               OnEnd on_end) {
   if (Status s = CheckAddresses(options, setup.self); !s.ok()) return s;
+  if (Status s = detail::CheckCallsFit(options, setup.alpha); !s.ok()) return s;
   const SessionServerOptions sessions = detail::SessionOptionsOf(options, setup, machine);
   if (Status s = sessions.Validate(); !s.ok()) return s.Annotate("ServiceOptions");
   const auto tls = LoadTlsOf(options, setup);
@@ -54,7 +56,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   ShellOptions shell = detail::ShellOptionsOf(options, setup, *tls, on_end);
   if (options.hosted) options.hosted->Equip(shell);
   std::optional<net::detail::StartingPort> starting;  // [N2]
-  if (!options.hosted) starting.emplace(shell.transport.listen);
+  if (!options.hosted && !options.transport) starting.emplace(shell.transport.listen);
   auto disk = Shell::OpenDisk(runtime, shell);
   if (!disk) return disk.error();
   (*disk)->KeepFile("service");

@@ -1,3 +1,4 @@
+#include "net/service/server/tuning.h"
 #include "tests/net/service/cluster.h"
 
 namespace paxos::service::call_size_test {
@@ -46,6 +47,34 @@ TEST_F(CallSizeTest, ACallThatFitsNoSlotIsRefusedAndHoldsUpNoOther) {
   ASSERT_TRUE(Says(MessageOf(refused), "does not fit one slot"));
   EXPECT_FALSE(refused.error().MayHaveTakenEffect());
   EXPECT_EQ(client->Call("small").get().value_or(""), "5");
+}
+
+TEST_F(CallSizeTest, OneFlatFieldFitsANewClusterToItsCalls) {
+  options_.call_bytes_max = 4 * kMebibyte;
+  Found("a");
+  EXPECT_EQ(services_['a']->Call(std::string(4 * kMebibyte, 'x')).get().value_or(""), "4194304");
+  EXPECT_EQ(services_['a']->AskForMembers().get()->alpha, 3);
+  EXPECT_FALSE(Says(lines_.text(), "Promise"));
+}
+
+TEST_F(CallSizeTest, P3_TheFlatFieldIsRefusedInAClusterThatWasFoundedForLess) {
+  ASSERT_EQ(Service::Init(OptionsOf('a'), FoundingOf('a', "a")), Status::Ok());
+  const auto start = [&] { return Service::Start(OptionsOf('a'), std::make_unique<Tally>()); };
+  options_.call_bytes_max = kMebibyte;
+  EXPECT_TRUE(Says(MessageOf(start()), "founded for smaller calls"));
+  options_.call_bytes_max = 5 * kMebibyte;
+  EXPECT_TRUE(Says(MessageOf(start()), "at most 4 MiB"));
+}
+
+TEST_F(CallSizeTest, TheElectionTimeoutSetsTheTimesThatDependOnIt) {
+  options_.election_timeout = std::chrono::seconds{1};
+  const ReplicaOptions replica = detail::TuningOf(options_).replica;
+  EXPECT_EQ(replica.election_timeout_max, std::chrono::seconds{2});
+  EXPECT_EQ(replica.heartbeat_interval, milliseconds{200});
+  options_.election_timeout = milliseconds{250};
+  EXPECT_EQ(detail::TuningOf(options_).replica, ReplicaOptions{});
+  options_.election_timeout = kNoTimeLimit;
+  EXPECT_TRUE(Says(Service::Init(OptionsOf('a'), FoundingOf('a', "a")).message(), "to an hour"));
 }
 
 TEST_F(CallSizeTest, P3_InitNamesTheAlphaThatWouldDo) {
