@@ -421,6 +421,11 @@ add_test(NAME EmbedTest.TheStoreLosesNothingUnderFaults
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/service_test $<TARGET_FILE:store> --faults 3)
 set_tests_properties(EmbedTest.TheStoreLosesNothingUnderFaults PROPERTIES LABELS strikes TIMEOUT 900)
 
+# For the linter. readme_program_test builds and runs them.
+add_library(readme_programs OBJECT EXCLUDE_FROM_ALL ${examples}/store/kv.cc ${examples}/store/fuzz.cc)
+target_compile_definitions(readme_programs PRIVATE SIMULATE=SimulateMachine)
+target_link_libraries(readme_programs PRIVATE quorate::service quorate::sim)
+
 add_executable(shards ${examples}/shards/shards.cc)
 target_link_libraries(shards PRIVATE quorate::service)
 add_dependencies(quorate_tests shards)
@@ -541,6 +546,12 @@ set_tests_properties(EmbedTest.AgainstTheInstalledPackage EmbedTest.WhatReleases
   EmbedTest.AMistakeInATypedMachineGivesOneClearError PROPERTIES
   LABELS install FIXTURES_REQUIRED installed ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}")
 set_property(TEST EmbedTest.Installs EmbedTest.WhatReleasesDeclaredIsThere APPEND PROPERTY LABELS promises)
+if(TARGET realsim)
+  add_test(NAME EmbedTest.TheReadmeAndTheGuideRunAsTheyAreWritten
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/readme_program_test ${prefix})
+  set_tests_properties(EmbedTest.TheReadmeAndTheGuideRunAsTheyAreWritten PROPERTIES
+    LABELS install FIXTURES_REQUIRED installed ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}" TIMEOUT 900)
+endif()
 add_test(NAME EmbedTest.TheInstalledManualIsWholeAndHasNoDeadLink
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/manual_test ${prefix}/${CMAKE_INSTALL_DATAROOTDIR}/doc)
 set_tests_properties(EmbedTest.TheInstalledManualIsWholeAndHasNoDeadLink PROPERTIES

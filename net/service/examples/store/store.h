@@ -1,10 +1,9 @@
 // The state machine of a replicated store of keys and values. It is all that this service has to
-// say about itself: first.cc and main.cc run it, and simulate.cc runs it in the simulator.
+// say about itself: kv.cc, first.cc and main.cc run it, and fuzz.cc and simulate.cc simulate it.
+// clang-format off
 #pragma once
-
 #include "quorate/typed.h"
 
-// clang-format off
 // A put, or with `expected` a compare-and-swap. A key that was never written has the value "".
 struct Write {
   std::string key{}, value{};
