@@ -15,10 +15,24 @@ constexpr std::size_t kHeldPerGroupMax = 16;
 
 }  // namespace
 
-StartingPort::StartingPort(const Address& address) : fd_(Listen(address, SOMAXCONN).value_or(-1)) {}
+StartingPort::StartingPort(const Address& address, std::shared_ptr<PeerTransport> transport)
+    : address_(ShortText(address)) {
+  if (transport == nullptr) {
+    fd_ = Listen(address, SOMAXCONN).value_or(-1);
+    return;
+  }
+  held_ = std::make_shared<StartingGroups>(kHeldPerGroupMax);
+  held_->Add(ClusterId{});
+  const auto hold = [held = held_](const Result<int>& socket) {
+    if (socket) held->Hold(ClusterId{}, {nullptr, [fd = *socket](void*) { ::close(fd); }});
+  };
+  if (transport->Listen(address_, hold).ok()) transport_ = std::move(transport);
+}
 
 StartingPort::~StartingPort() {
   if (fd_ >= 0) ::close(fd_);
+  if (transport_ != nullptr) transport_->StopListening(address_);
+  if (held_ != nullptr) held_->Remove(ClusterId{});
 }
 
 void StartingGroups::Add(ClusterId cluster) {

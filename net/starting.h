@@ -8,29 +8,37 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <string>
 
 #include "net/address.h"
 #include "paxos/threads.h"
 #include "paxos/time.h"
 #include "paxos/types.h"
+#include "quorate/transport.h"
 
 namespace paxos::net::detail {
 
 // A dialer takes the other side to be starting once its hello has been unanswered for so long.
 inline constexpr Duration kStartingAfter = std::chrono::seconds{1};
 
-// Listens, and accepts nothing. Destroy it just before the real listener opens: those who have
+class StartingGroups;
+
+// Listens, and answers nothing. Destroy it just before the real listener opens: those who have
 // connected then dial again, with a fresh hello. If the address cannot be had it does nothing, and
 // leaves the error to the real listener.
 class StartingPort {
  public:
-  explicit StartingPort(const Address& address);
+  // With a `transport`, it listens there and not by TCP.
+  explicit StartingPort(const Address& address, std::shared_ptr<PeerTransport> transport = nullptr);
   ~StartingPort();
   StartingPort(const StartingPort&) = delete;
   StartingPort& operator=(const StartingPort&) = delete;
 
  private:
-  int fd_;
+  const std::string address_;
+  int fd_ = -1;
+  std::shared_ptr<PeerTransport> transport_;  // while that listens
+  std::shared_ptr<StartingGroups> held_;      // what the transport has handed over
 };
 
 // Keeps the connections that come to a host for groups which are starting. Any thread may call it.

@@ -17,9 +17,9 @@
 
 namespace paxos::net {
 
-// It is called on the service's loop, and must neither block nor throw. An address is a member's
-// address for servers. That has the form HOST:PORT, but means what the transport likes, and is not
-// looked up.
+// It is called by one thread at a time, mostly the service's loop, and must neither block nor
+// throw. An address is a member's address for servers; Listen gets ServiceOptions::peer_listen if
+// that is set. It has the form HOST:PORT, but means what the transport likes, and is not looked up.
 class PeerTransport {
  public:
   // Takes over a socket, or the reason why there is none. Any thread may call it at any time: also
@@ -29,6 +29,7 @@ class PeerTransport {
   virtual ~PeerTransport() = default;
 
   // Call `on_socket` for each stream that comes to `address`. An error fails the service's start.
+  // A start listens twice: while it reads its disk, so that the peers wait for it, and then anew.
   virtual Status Listen(const std::string& address, OnSocket on_socket) = 0;
   // Follows each Listen that has succeeded, perhaps on the thread that destroys the service.
   virtual void StopListening(const std::string& address) = 0;

@@ -56,7 +56,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   ShellOptions shell = detail::ShellOptionsOf(options, setup, *tls, on_end);
   if (options.hosted) options.hosted->Equip(shell);
   std::optional<net::detail::StartingPort> starting;  // [N2]
-  if (!options.hosted && !options.transport) starting.emplace(shell.transport.listen);
+  if (!options.hosted) starting.emplace(shell.transport.listen, options.transport);
   auto disk = Shell::OpenDisk(runtime, shell);
   if (!disk) return disk.error();
   (*disk)->KeepFile("service");

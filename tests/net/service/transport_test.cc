@@ -5,6 +5,8 @@
 
 #include "net/service/examples/transport/unix_transport.h"
 #include "net/socket.h"
+#include "net/starting.h"
+#include "quorate/admin.h"
 #include "tests/net/service/cluster.h"
 
 namespace paxos::service::transport_test {
@@ -22,6 +24,7 @@ class Tampered final : public net::PeerTransport {
   Status Listen(const std::string& address, OnSocket on_socket) override {
     Status listens = inner_.Listen(address, on_socket);
     if (listens.ok()) ++listening;
+    ++listens_so_far;
     last_listener = std::move(on_socket);
     return listens;
   }
@@ -35,6 +38,7 @@ class Tampered final : public net::PeerTransport {
   }
 
   std::atomic<int> listening = 0;
+  std::atomic<int> listens_so_far = 0;
   OnSocket last_listener;
 
  private:
@@ -107,6 +111,48 @@ TEST_F(OwnTransportTest, DialsMayBeForgottenRefusedMisledAndAnsweredTwice) {
   FoundOver("abc");
   EXPECT_EQ(Add('c'), "1");
   EXPECT_GT(dials_, 12);
+}
+
+TEST_F(OwnTransportTest, N2_AServerTakesItsPeersStreamsWhileItReadsItsDisk) {
+  const auto transport = std::make_shared<Tampered>(folder_ / "", nullptr);
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()), 0);
+  {
+    const net::detail::StartingPort starting(*net::ParseAddress(PeerAddress('a')), transport);
+    transport->last_listener(ends[0]);
+    EXPECT_FALSE(net::detail::IsReadable(ends[1]));
+  }
+  EXPECT_TRUE(net::detail::HasEnded(ends[1]));
+  EXPECT_EQ(transport->listening, 0);
+  ::close(ends[1]);
+  FoundOver("a");
+  EXPECT_EQ(transports_['a']->listens_so_far, 2);
+}
+
+TEST_F(OwnTransportTest, StreamsMayBeCutAndCarryTls) {
+  std::mutex mutex;
+  std::vector<int> streams;
+  connect_ = [&](net::PeerTransport& real, const std::string& address, const OnSocket& tell) {
+    real.Connect(address, [&](const Result<int>& socket) {
+      const std::lock_guard lock(mutex);
+      if (socket) streams.push_back(::dup(*socket));
+      tell(socket);
+    });
+  };
+  has_tls_ = true;
+  for (const char name : std::string("abc")) {
+    ASSERT_EQ(IssueCertificate({folder_ / "ca", "tally", Holder::kFounder, std::string(1, name),
+                                OptionsOf(name).tls}),
+              Status::Ok());
+  }
+  FoundOver("abc");
+  for (int sum = 1; sum <= 3; ++sum) {
+    EXPECT_EQ(Add('a'), std::to_string(sum));
+    const std::lock_guard lock(mutex);
+    for (const int stream : streams) ::shutdown(stream, SHUT_RDWR);
+  }
+  services_.clear();
+  for (const int stream : streams) ::close(stream);
 }
 
 TEST_F(OwnTransportTest, TheLogHasTheTransportsReason) {

@@ -5,11 +5,8 @@ using namespace quorate;
 
 int main(int argc, char** argv) {
   const auto word = [](Random& random) { return std::to_string(random.Below(3)); };
-  const MachineTest<Typed<Store>> test{
-      .draw_call =
-          [=](Random& r) {
-            return EncodeCall<Store>(Write{word(r), word(r)});
-          },
-      .draw_question = [=](Random& r) { return EncodeQuestion<Store>(word(r)); }};
+  const auto call = [=](Random& r) { return EncodeCall<Store>(Write{word(r), word(r)}); };
+  const auto question = [=](Random& r) { return EncodeQuestion<Store>(word(r)); };
+  const MachineTest<Typed<Store>> test{.draw_call = call, .draw_question = question};
   return SIMULATE(test, argc, argv);
 }
