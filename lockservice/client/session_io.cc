@@ -5,6 +5,7 @@
 
 #include "lockservice/client/deadline_io.h"
 #include "lockservice/client/session_thread_io.h"
+#include "lockservice/objects/leases/script_commit.h"
 #include "net/runtime.h"
 #include "paxos/threads.h"
 
@@ -97,7 +98,10 @@ void Session::StartBreak(lockservice::Break breaking, const WaitOptions& wait,
                          OnEnd<paxos::Result<std::uint32_t>> on_end) {
   const auto read = [what = "break " +
                             breaking.name](CallResult result) -> paxos::Result<std::uint32_t> {
+    const bool is_counter = std::holds_alternative<Denied>(result);
     const Deniable<Released> released = ReplyAs<Released>(std::move(result));
+    if (is_counter)
+      return released.error().WithMessage(what + ": " + std::string(detail::kCounterIsNotBroken));
     if (!released.has_value()) return released.error().Annotate(what);
     return released->count;
   };

@@ -59,7 +59,7 @@ struct Execute {
   std::optional<OperationReply> operator()(Break& breaking) const {
     const bool names_none = breaking.token == Token{};
     for (const auto* hold : table.locks.Look(breaking.name).holds()) {
-      if (table.leases.IsCounter(hold->holder.session))
+      if (table.leases.IsCounter(hold->holder.session) && (names_none || !breaking.at_once))
         return table.locks.Deny(Denial::kWriteLocked, breaking.name);
       const bool is_older = breaking.token == Token{} || hold->holder.token < breaking.token;
       if (names_none && IsOfRecipe(hold->mode) && is_older) breaking.token = hold->holder.token;

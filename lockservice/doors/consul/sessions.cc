@@ -73,8 +73,8 @@ void RemoveIfIdle(const Call& call, const LeaseFacts& lease) {
   };
   call.Read(GetSession{lease.id}, [call, lease, refuse](const ReadResult& read) {
     if (!std::get<SessionView>(read.reply).holds.empty()) return refuse();
-    if (call.feed().level >=
-        kContendersLevel) {  // [U1] below that level, a lock that it takes meanwhile is freed
+    // [U1] Below that level, a lock that it takes meanwhile is freed.
+    if (call.feed().level >= kContendersLevel) {
       const LeaseCall revoke =
           lockservice::detail::CallFor(lockservice::detail::RevokeIfIdle{lease.id});
       return call.Act(revoke.action, [call, refuse](const OperationReply& reply) {

@@ -69,9 +69,8 @@ class Transaction {
     const auto may_write = [](const EditStep& step) {
       return std::holds_alternative<PutKey>(step) || std::holds_alternative<DeleteKeys>(step);
     };
-    call_.feed().level >= kKeysLevel&& std::ranges::any_of(translation_.steps(), may_write)
-        ? Run()
-        : RunAfresh();
+    const bool has_keys = call_.feed().level >= kKeysLevel;
+    (has_keys && std::ranges::any_of(translation_.steps(), may_write)) ? Run() : RunAfresh();
   }
 
  private:

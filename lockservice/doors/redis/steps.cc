@@ -52,9 +52,6 @@ void Steps::Act(LeaseAction action, Then<OperationReply> then, Tenant forced) {
 void Steps::ActAll(std::vector<LeaseAction> actions, Then<std::vector<OperationReply>> then,
                    const Tenant& forced) {
   if (actions.empty()) return then({});
-  if (actions.size() == 1)
-    return Act(
-        std::move(actions.front()), [then](const OperationReply& reply) { then({reply}); }, forced);
   const auto replies = std::make_shared<std::vector<OperationReply>>(actions.size());
   for (std::size_t place = 0; place < actions.size(); ++place) {
     Act(

@@ -10,6 +10,7 @@ OperationReply JointAction::Apply() {
   if (std::optional<Denied> denied = JudgeCompanions()) return *std::move(denied);
   if (set_.now_.levels.machine >= kContendersLevel && !HasRoomForLocks())  // [U1]
     return LockError::kTooManyLocks;
+  const std::vector<std::string> counters_before = FindCounters();
   for (ActTogether::Step& step : commit_.together.steps) {
     if (!Do(step)) return done_;
     ++done_.count;
@@ -26,11 +27,10 @@ OperationReply JointAction::Apply() {
     if (!DrawToken(name)) return done_;
     ++done_.count;
   }
-  for (const std::string& name : commit_.counters) {
+  for (const std::string& name : commit_.counters) Guard(name);
+  for (const std::string& name : counters_before) {  // a count may have opened a new lease
     const auto found = actions_.Find(name, {});
-    if (found && set_.KeepsPastOf(*found->lease) && found->lease->is_for_one_grant &&
-        actions_.MayGoOn(*found->lease) && locks_.WeightOf(found->lease->id) == 1)
-      set_.pasts_[found->lease->id].is_counter = true;
+    if (found && NumberInValue(found->hold->holder.note)) Guard(name);
   }
   return done_;
 }
@@ -48,6 +48,15 @@ std::optional<Denied> JointAction::FindChange() const {
     if (values_->VersionOf(name) != version) return locks_.Deny(Denial::kVersionDiffers, name);
   }
   return std::nullopt;
+}
+
+std::vector<std::string> JointAction::FindCounters() const {
+  std::vector<std::string> counters;
+  for (const LockStanding& lock : commit_.together.expected) {
+    const auto found = actions_.Find(lock.name, {});
+    if (found && set_.IsCounter(found->lease->id)) counters.push_back(lock.name);
+  }
+  return counters;
 }
 
 std::optional<Denied> JointAction::JudgeCompanions() const {
@@ -137,6 +146,13 @@ bool JointAction::DrawToken(const std::string& name) {
   if (past == set_.pasts_.end() || past->second.rewritten.erase(name) == 0) return false;
   locks_.DrawToken(name, found->hold);
   return true;
+}
+
+void JointAction::Guard(const std::string& counter) {
+  const auto found = actions_.Find(counter, {});
+  if (found && set_.KeepsPastOf(*found->lease) && found->lease->is_for_one_grant &&
+      actions_.MayGoOn(*found->lease) && locks_.WeightOf(found->lease->id) == 1)
+    set_.pasts_[found->lease->id].is_counter = true;
 }
 
 void JointAction::Do(const CompanionWrite& write) {

@@ -3,7 +3,9 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "lockservice/objects/leases/lease_actions.h"
 #include "lockservice/objects/leases/script_commit.h"
@@ -20,6 +22,7 @@ class JointAction {
 
  private:
   [[nodiscard]] std::optional<Denied> FindChange() const;
+  [[nodiscard]] std::vector<std::string> FindCounters() const;
   [[nodiscard]] std::optional<Denied> JudgeCompanions() const;
   [[nodiscard]] bool HasRoomForLocks() const;
 
@@ -28,6 +31,7 @@ class JointAction {
   bool Do(NewNote& change);
   void Do(const CompanionWrite& write);
   bool DrawToken(const std::string& name);
+  void Guard(const std::string& counter);
 
   LeaseActions& actions_;
   ScriptCommit commit_;

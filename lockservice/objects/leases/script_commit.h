@@ -23,7 +23,7 @@ inline constexpr std::uint32_t kScriptsLevel = kForceLevel;
 // What the Denied of a Break means.
 inline constexpr std::string_view kCounterIsNotBroken =
     "a Redis script counts in it, and would give out its numbers again; delete it through the "
-    "Redis door";
+    "Redis door. If it is a real lock, break it at once and with its token";
 
 inline bool IsCompanion(const KeyRecord& key) {
   return key.kind == KeyKind::kSavedNote && key.token == Token{};
@@ -77,9 +77,10 @@ struct ScriptCommit {
   // Unbroken locks that are LeaseView::is_rewritten. Each gets a new token in its old lease, and no
   // waiter comes between.
   std::vector<std::string> new_tokens{};
-  // Locks that the script seems to count in. One that is alone in its lease can then neither be
-  // broken nor ended by an ExpireLease. These two need kTakeoversLevel, and are encoded only if
-  // there are any.
+  // Locks that the script seems to count in. One that is alone in its lease is then guarded, also
+  // in the leases to which later commits pass it with a number. No ExpireLease ends it, and no
+  // Break unless that is at once and names the token. These two need kTakeoversLevel, and are
+  // encoded only if there are any.
   std::vector<std::string> counters{};
   [[nodiscard]] std::size_t size() const {
     return together.steps.size() + notes.size() + companions.size() + new_tokens.size();

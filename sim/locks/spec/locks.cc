@@ -67,7 +67,8 @@ std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
     const auto is_counter = [this](const Hold* hold) {
       return counters_.contains(hold->holder.session);
     };
-    const bool is_refused = std::ranges::any_of(HoldsOn(breaking->name), is_counter);
+    const bool insists = breaking->at_once && breaking->token != Token{};
+    const bool is_refused = !insists && std::ranges::any_of(HoldsOn(breaking->name), is_counter);
     if (!is_refused) MarkIfBrokenAtOnce(*breaking);
     reply = is_refused ? Reply(Deny(Denial::kWriteLocked, breaking->name)) : Do(*breaking);
     EndBrokenLeases();

@@ -23,6 +23,12 @@ HolderSpec::Reply HolderSpec::Act(SessionId caller, const Tenant& tenant,
 HolderSpec::Reply HolderSpec::Commit(SessionId caller, const Tenant& tenant,
                                      const ScriptCommit& commit) {
   if (const std::optional<Reply> refusal = WhyNot(tenant, commit)) return *refusal;
+  std::set<std::string> were_counters;
+  for (const lockservice::LockStanding& lock : commit.together.expected) {
+    const LockSpec::Hold* hold = spec_.Proved(tenant, lock.name, {});
+    if (hold != nullptr && spec_.counters_.contains(hold->holder.session))
+      were_counters.insert(lock.name);
+  }
   Leased all;
   std::size_t opened = 0;
   std::set<std::chrono::milliseconds> ttls;
@@ -59,7 +65,12 @@ HolderSpec::Reply HolderSpec::Commit(SessionId caller, const Tenant& tenant,
     if (!DrawToken(tenant, name)) return all;
     ++all.count;
   }
-  for (const std::string& name : commit.counters) {
+  std::vector<std::string> counters = commit.counters;
+  for (const std::string& name : were_counters) {
+    const LockSpec::Hold* hold = spec_.Proved(tenant, name, {});
+    if (hold != nullptr && lockservice::NumberInValue(hold->holder.note)) counters.push_back(name);
+  }
+  for (const std::string& name : counters) {
     const LockSpec::Hold* hold = spec_.Proved(tenant, name, {});
     if (hold == nullptr || tenant.door != lockservice::Door::kRedis) continue;
     const lockservice::LeaseId id = hold->holder.session;

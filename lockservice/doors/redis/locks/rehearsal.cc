@@ -193,8 +193,8 @@ bool Rehearsal::Apply(const KeepHeld& keep) {
 
 void Rehearsal::KeepCompanion(const std::string& name, const KeepHeld& keep) {
   std::chrono::milliseconds ttl = keep.ttl.value_or(kEndless);
-  if (keep.adds) ttl += MillisecondsLeft(ViewOf(name), now_) * kMillisecond;
-  Put({name, ViewOf(name).holder.value_or(Holder{}).note, ttl});
+  if (keep.adds) ttl += MillisecondsLeft(LockOf(name).view, now_) * kMillisecond;
+  Put({name, LockOf(name).view.holder.value_or(Holder{}).note, ttl});
 }
 
 bool Rehearsal::CanRewrite(const std::string& name) const {
@@ -216,7 +216,7 @@ void Rehearsal::Rewrite(const lockservice::detail::NewNote& change) {
 }
 
 void Rehearsal::Put(lockservice::detail::CompanionWrite write) {
-  const LeaseView& before = ViewOf(write.name);
+  const LeaseView& before = LockOf(write.name).view;
   if (before.is_free && !write.ttl) write.ttl = kEndless;
   std::optional<paxos::LogTime> deadline;
   if (!write.ttl && before.lease) deadline = before.lease->deadline;

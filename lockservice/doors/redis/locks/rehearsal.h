@@ -45,9 +45,6 @@ class Rehearsal {
                     std::optional<paxos::LogTime> deadline);
   [[nodiscard]] const Lock& LockOf(const std::string& name) const { return locks_.at(name); }
   [[nodiscard]] bool Knows(const std::string& name) const { return locks_.contains(name); }
-  [[nodiscard]] const LeaseView& ViewOf(const std::string& name) const {
-    return locks_.at(name).view;
-  }
   [[nodiscard]] paxos::LogTime now() const { return now_; }
   void NoteCompared(const std::string& name) { locks_.at(name).is_compared = true; }
   // All its locks must have been added. None: their values have more than `bytes_max`.

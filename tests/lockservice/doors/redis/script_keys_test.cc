@@ -203,6 +203,30 @@ TEST_F(RedisScriptKeysTest, NoFormOfCounterEndsWithItsClientOrABreak) {
   }
 }
 
+TEST_F(RedisScriptKeysTest, ACounterThatIsALockStaysGuardedWhoeverCountsNext) {
+  Eval(kTake + "r('set', 'c', 0, 'nx') r('incr', 'c')");
+  const auto expect_after_the_end = [this](const std::string& number) {
+    table_.Native(Break{.name = "c", .at_once = true});
+    EndAllLeases();
+    EXPECT_EQ(HolderOf("c").note, number);
+  };
+  Eval("r('incr', 'c')");  // without the lock
+  expect_after_the_end("2");
+  Eval(kTake + "r('incr', 'c')", "3");  // the number is an argument
+  expect_after_the_end("3");
+  bob_.Ask("GETSET c 7");
+  expect_after_the_end("7");
+}
+
+TEST_F(RedisScriptKeysTest, ALockThatLooksLikeACounterIsBrokenAtOnceWithItsToken) {
+  Eval(kTake + "r('setnx', 'c', me)", "1");
+  const Token token = HolderOf("c").token;
+  table_.Native(Break{.name = "c", .token = token});
+  EXPECT_FALSE(IsFree("c"));
+  table_.Native(Break{.name = "c", .token = token, .at_once = true});
+  EXPECT_TRUE(IsFree("c"));
+}
+
 TEST_F(RedisScriptKeysTest, ALockThatLooksLikeACounterStillExcludesUntilItsTtlEnds) {
   bob_.Ask("SET c 41 NX EX 999");
   Eval(kTake + "r('set', 'c', (r('get', 'c') or 0) + 1, 'keepttl')");
