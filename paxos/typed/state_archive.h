@@ -20,6 +20,7 @@
 #include "paxos/typed/standard_types.h"
 #include "paxos/typed/state/archives.h"
 #include "paxos/typed/state/containers.h"
+#include "paxos/typed/state/long_doubles.h"
 #include "paxos/typed/state/pointers.h"
 #include "paxos/typed/state/values.h"
 
@@ -95,6 +96,7 @@ Status SaveState(const State& state, std::uint32_t level, const StateOutput::Ter
   StateOutput archive(buffer, terms);
   try {
     archive << state;
+    if (archive.has_quad() && form == StateForm::kExact) archive << kQuadsMark;
   } catch (const StateRefused& refused) {
     return refusal(refused.what()).WithReason(refused.reason);
   } catch (const StateTooDeep& deep) {
@@ -119,6 +121,11 @@ Status LoadOnThisStack(State& state, StateForm form, StateSource& snapshot) {
   try {
     StateInput archive(buffer, form);
     archive >> state;
+    if (HasForeignLongDouble(archive, buffer)) {
+      return {ErrorCode::kForeign,
+              "it has a long double of another processor's format, as x86-64 and arm64 differ in "
+              "it: run all servers on one architecture, or use double"};
+    }
   } catch (const StateTooDeep&) {
     throw;
   } catch (const std::exception& error) {

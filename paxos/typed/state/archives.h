@@ -132,6 +132,9 @@ class StateOutput final : public binary_oarchive {
         ErrorReason::kNotComparable);
   }
 
+  void OnQuad() { has_quad_ = true; }  // see long_doubles.h
+  [[nodiscard]] bool has_quad() const { return has_quad_; }
+
   // The next pointer that is saved will own its object when it is loaded.
   void OnOwner(const std::type_info& pointee) {
     last_pointee_ = &pointee;
@@ -178,6 +181,7 @@ class StateOutput final : public binary_oarchive {
 
   SinkBuffer& buffer_;
   const Terms terms_;
+  bool has_quad_ = false;
   bool is_in_pointer_ = false;
   bool is_owner_next_ = false;
   const std::type_info* last_pointee_ = nullptr;
@@ -200,8 +204,12 @@ class StateInput final : public binary_iarchive {
 
   [[nodiscard]] StateForm form() const { return form_; }
 
+  void OnSubnormalQuad() { has_subnormal_quad_ = true; }  // see long_doubles.h
+  [[nodiscard]] bool has_subnormal_quad() const { return has_subnormal_quad_; }
+
  private:
   const StateForm form_;
+  bool has_subnormal_quad_ = false;
 };
 
 }  // namespace paxos::detail

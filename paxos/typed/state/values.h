@@ -23,6 +23,7 @@
 
 #include "paxos/codec/shape.h"
 #include "paxos/typed/state/archives.h"
+#include "paxos/typed/state/long_doubles.h"
 
 namespace paxos::detail {
 
@@ -67,13 +68,6 @@ void LoadEnum(binary_iarchive& archive, Enum& value) {
 // The extended format of x86 has ten bytes.
 inline constexpr std::size_t kLongDoubleBytes =
     std::numeric_limits<long double>::digits == 64 ? 10 : sizeof(long double);
-
-template <class T>
-concept ComplexNumber = std::is_floating_point_v<typename T::value_type> &&
-                            sizeof(T) == 2 * sizeof(typename T::value_type) &&
-                        requires(const T& number) {
-  number.real() + number.imag();
-};
 
 // For a type that Boost copies bitwise. Of a user's class with floating point, nobody can tell.
 template <class T>
@@ -122,9 +116,11 @@ bool CopyWithoutPadding(const T& value, char* to) {
 }
 
 template <class T>
-void SaveWithoutPadding(binary_oarchive& archive, std::span<const T> values) {
-  const StateOutput* const ours = StateOutput::Of(archive);
-  if (ours == nullptr) return archive.save_binary(values.data(), values.size_bytes());
+void SaveBitwise(binary_oarchive& archive, std::span<const T> values) {
+  StateOutput* const ours = StateOutput::Of(archive);
+  if (ours != nullptr && HasQuad<T>()) ours->OnQuad();
+  if (ours == nullptr || !MayHavePadding<T>())
+    return archive.save_binary(values.data(), values.size_bytes());
   char* to = ours->buffer().Extend(values.size_bytes());
   bool is_clean = true;
   for (const T& value : values) {
@@ -167,10 +163,7 @@ struct load_enum_type<Archive> {
 
 template <>
 inline void save_access::save_primitive(binary_oarchive& ar, const long double& t) {
-  if constexpr (paxos::detail::MayHavePadding<long double>())
-    paxos::detail::SaveWithoutPadding<long double>(ar, {&t, 1});
-  else
-    ar.save_binary(&t, sizeof t);
+  paxos::detail::SaveBitwise<long double>(ar, {&t, 1});
 }
 
 }  // namespace boost::archive
@@ -178,10 +171,12 @@ inline void save_access::save_primitive(binary_oarchive& ar, const long double& 
 namespace boost::serialization {
 
 template <class T, class Bare = std::remove_const_t<T>>
-requires(is_bitwise_serializable<Bare>::value&& paxos::detail::MayHavePadding<
-         Bare>()) void serialize(archive::binary_oarchive& ar, array_wrapper<T>& values,
-                                 const version_type& /*version*/) {
-  paxos::detail::SaveWithoutPadding<Bare>(ar, {values.address(), values.count()});
+requires(is_bitwise_serializable<Bare>::value &&
+         (paxos::detail::MayHavePadding<Bare>() ||
+          paxos::detail::HasQuad<Bare>())) void serialize(archive::binary_oarchive& ar,
+                                                          array_wrapper<T>& values,
+                                                          const version_type& /*version*/) {
+  paxos::detail::SaveBitwise<Bare>(ar, {values.address(), values.count()});
 }
 
 }  // namespace boost::serialization

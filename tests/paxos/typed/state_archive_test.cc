@@ -74,6 +74,41 @@ TEST(StateArchiveTest, AProgramsOwnArchivesKeepBoostsBytes) {
   EXPECT_EQ(ByPlainArchive(Id{5'000'000'000}), ByPlainArchive(705'032'704));
 }
 
+// The snapshot of a state that ends with the long double 1, as the other processor writes it.
+template <class State>
+Status LoadOfOtherProcessor(const State& state) {
+  using namespace std::string_literals;
+  const std::string of_x86 = "\0\0\0\0\0\0\0\x80\xff\x3f\0\0\0\0\0\0"s;
+  const std::string of_arm = std::string(14, '\0') + "\xff\x3fQ";
+  const bool is_arm = paxos::detail::kLongDoubleIsQuad;
+  const std::string& own = is_arm ? of_arm : of_x86;
+  std::string saved = *Save(state);
+  EXPECT_TRUE(saved.ends_with(own));
+  saved.replace(saved.size() - own.size(), own.size(), is_arm ? of_x86 : of_arm);
+  paxos::StateSource source(saved);
+  const auto loaded = paxos::detail::LoadState<State>(1, source);
+  return loaded ? Status::Ok() : loaded.error();
+}
+
+TEST(StateArchiveTest, ALongDoubleOfTheOtherProcessorIsRefused) {
+  for (const Status& loaded : {LoadOfOtherProcessor(1.0L), LoadOfOtherProcessor(std::vector{1.0L}),
+                               LoadOfOtherProcessor(std::vector{std::pair(7, 1.0L)})})
+    EXPECT_TRUE(loaded.message().starts_with("it has a long double of another"))
+        << loaded.message();
+}
+
+TEST(StateArchiveTest, ASubnormalLongDoubleComesBack) {
+  const std::vector tiny{std::numeric_limits<long double>::denorm_min()};
+  EXPECT_EQ(*Reloaded(tiny), tiny);
+  EXPECT_EQ(*Reloaded(tiny[0]), tiny[0]);
+}
+
+TEST(StateArchiveTest, U1_ALongDoubleInTheFormOfRelease5ComesBack) {
+  const std::string saved = *Save(0.1L, kBesideRelease5);
+  EXPECT_FALSE(saved.ends_with("Q"));
+  EXPECT_EQ(*Load<long double>(saved), 0.1L);
+}
+
 struct NamesTheArchives {
   void serialize(boost::archive::binary_oarchive& archive, unsigned /*version*/) const {
     archive << id;
