@@ -1,7 +1,8 @@
-// The servers and the client of upgrade_test. It compiles with release 0.5 too.
+// The servers and the client of upgrade_test and arm64/interchange_test. It compiles with release
+// 0.5 too.
 //
 //   upgraded node DIR ID PORT PORT PORT    a bare Node, which proposes while it leads
-//   upgraded KIND init DIR NAME SERVER...  KIND is typed or sqlite
+//   upgraded KIND init DIR NAME SERVER...  KIND is typed, precise or sqlite
 //   upgraded KIND run DIR | join DIR SERVER TO REPLACED
 //   upgraded KIND add TO FIRST COUNT | list TO | level TO | verify TO | backup TO FILE
 #include <iostream>
@@ -29,6 +30,11 @@ struct InMemory {
   [[nodiscard]] std::vector<Id> Answer(int /*question*/) const { return {ids.begin(), ids.end()}; }
   void serialize(auto& archive, unsigned /*version*/) { archive& ids; }
   std::multiset<Id> ids;
+};
+
+struct Precise : InMemory {
+  void serialize(auto& archive, unsigned /*version*/) { archive& ids& third; }
+  long double third = 1.0L / 3;
 };
 
 // Its table of counters outlives the table that has made it.
@@ -156,8 +162,10 @@ int main(int argc, char** argv) try {
   const std::string kind = argv[1];
   if (kind == "node") BareNode({argv + 2, argv + argc}).Run();
   const Words words(argv + 3, argv + argc);
-  const Status status =
-      kind == "typed" ? RunCommand<InMemory>(argv[2], words) : RunCommand<OnSqlite>(argv[2], words);
+  auto* const run = kind == "typed"     ? RunCommand<InMemory>
+                    : kind == "precise" ? RunCommand<Precise>
+                                        : RunCommand<OnSqlite>;
+  const Status status = run(argv[2], words);
   if (!status.ok()) std::cerr << status.message() << "\n";
   return status.ok() ? 0 : 1;
 } catch (const std::exception& error) {
