@@ -29,7 +29,8 @@ constexpr std::array<Wording, 18> kWordings = {{
     {"SNAPSHOT",
      "Snapshot leaves something out: a machine that was restored from it behaves differently.",
      "Let Snapshot write every field that Apply, Answer or NextTickDue reads, and Restore read it\n"
-     "back. Restore must also rebuild what is derived from them: counters, indexes and caches."},
+     "back. Restore must also rebuild what is derived from them: counters, indexes and caches.\n"
+     "A typed state machine does both in serialize."},
     {"SNAPSHOT", "a machine that was restored from a snapshot gives another snapshot.",
      "Let Restore read all that Snapshot writes. Equal states must give equal bytes, so do not\n"
      "write an unordered container in its own order: use std::map, or sort first. Or turn\n"

@@ -135,6 +135,7 @@ int Commands::Replay(const Recipe& recipe, const std::string& hash) const {
   const bool is_same = hash.empty() || hash == HexText(result.hash);
   if (!is_same) fmt::print("DIFFERS: the hash was {}\n{}\n", hash, kWhyRunsDiffer);
   const int verdict = Judge(recipe, result);
+  if (!is_same && verdict == 0) PrintLine("This run has no violation.");
   return is_same ? verdict : kFound;
 }
 

@@ -120,7 +120,7 @@ std::string CallErrors::WhyUnanswered(const AwaitedCall& awaited, bool is_connec
     return ". Other calls get their replies: keep fewer in flight, or raise the time-out" + unsure;
   if (!has_connected_ && lacks_group_) return " (" + trouble_ + ")" + unsure;
   return (trouble_.empty() ? "" : " (" + trouble_ + ")") +
-         (has_connected_ ? ". A majority of the servers must be up"
+         (has_connected_ ? ". A majority of the servers must be up, or in a new cluster all"
                          : ". No server was reached: check that they run, and that these are their "
                            "addresses for clients") +
          unsure;

@@ -3,7 +3,8 @@
 
 #include "quorate/service.h"
 #include "store.h"
-using namespace quorate;
+using quorate::Client, quorate::Service, quorate::Typed, quorate::TypedClient;
+using quorate::ErrorCode, quorate::Result, quorate::Status;
 
 Status Run(const std::vector<std::string>& w) {
   if (w.size() > 3 && w[0] == "init")  // init DIR NAME SERVER...
