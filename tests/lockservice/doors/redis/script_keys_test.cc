@@ -280,6 +280,14 @@ TEST_F(RedisScriptKeysTest, AConnectionIsKnownToBeLateHoweverManyTokensItsGrantH
   EXPECT_EQ(HolderOf("k").note, "bob");
 }
 
+TEST_F(RedisScriptKeysTest, WritesBesideAFenceThatDrawsATokenTakeEffectOnce) {
+  ann_.Ask("SET k ann NX EX 99");
+  Eval("r('set', 'k', r('get', 'k') .. ':2', 'keepttl')");
+  const std::string answer = ann_.Ask("MULTI\r\nSET c x NX EX 99\r\nFENCE k ann:2\r\nEXEC");
+  const std::string token = std::to_string(HolderOf("k").token.value());
+  EXPECT_TRUE(answer.ends_with("*2\r\n+OK\r\n:" + token + "\r\n")) << answer;
+}
+
 TEST_F(RedisScriptKeysTest, AFenceDoesNotTripAWatch) {
   ann_.Ask("SET k ann NX EX 99");
   Eval("r('set', 'k', r('get', 'k') .. ':2', 'keepttl')");
