@@ -45,7 +45,8 @@ def describe_run(root: Path, part: str) -> Result:
     cores = f"{len(os.sched_getaffinity(0))} cores ({model[1] if model else platform.machine()})"
     system = platform.freedesktop_os_release()["PRETTY_NAME"]
     disk = run(["df", "--output=fstype", "/var/tmp"]).split()[-1]
-    release = (root / "CMakeLists.txt").read_text().partition("project(quorate VERSION")[2].split()[0]
+    header = (root / "quorate/version.h").read_text()
+    release = header.partition("#define QUORATE_VERSION_TEXT")[2].split('"')[1]
     package = subprocess.getoutput(f"dpkg-query --show {PACKAGES[part]}") if part in PACKAGES else ""
     version = re.search(r"\t(?:\d+:)?([\d.]+)", package)
     return {"command": COMMANDS[part], "release": release, "build": Path(BIN).resolve().parent.name,
