@@ -2,9 +2,9 @@
 
     QUORATE_SEEDS=200 QUORATE_FIRST_SEED=1 differential/etcd_test
 
-A difference passes only through `Play.allow`, which names a row of the manual's table "What differs". The
-door is asked first. If it refuses as a row says, the real server is not asked, so both keep the same state.
-Each seed has its own names, so all seeds share the servers.
+A difference passes only through `Play.allow`, which names a row or a bold paragraph of the manual's section
+"What differs". The door is asked first. If it refuses as a row says, the real server is not asked, so both
+keep the same state. Each seed has its own names, so all seeds share the servers.
 """
 
 import collections
@@ -140,7 +140,9 @@ class Play(contextlib.ExitStack):
 def rows_of(page: str) -> Sequence[str]:
     with open(os.path.realpath(f"{__file__}/../../../../../docs/locks/{page}"), encoding="utf-8") as file:
         section = file.read().split("\n## What differs")[1].split("\n## ")[0]
-    return re.findall(r"^\| (.+?) \|", section, re.MULTILINE)[1:]
+    rows = re.findall(r"^\| (.+?) \|", section, re.MULTILINE)[1:]
+    paragraphs = re.findall(r"^\*\*(.+?)\.\*\*", section, re.MULTILINE)
+    return rows + [each.lower() if each[1].islower() else each for each in paragraphs]
 
 
 def main(kind: type[Play], page: str, door: str, real: contextlib.AbstractContextManager[int]) -> None:
