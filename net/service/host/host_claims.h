@@ -7,6 +7,7 @@
 #include <map>
 
 #include "net/service/host/host_protocol.h"
+#include "paxos/session/requests.h"
 
 namespace paxos::service::detail {
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "net/service/epoch.h"
+#include "paxos/session/server.h"
 #include "quorate/options.h"
 
 namespace paxos::service::detail {
