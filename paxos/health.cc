@@ -348,6 +348,9 @@ void AddWait(NodeStatus& status, const std::string& reason, VerdictCause cause) 
   ServerVerdict second = VerdictFor(ServerState::kWaiting, cause, reason);
   // The wait comes first, since it is the cause of the node's passing troubles.
   if (IsPassing(first.state)) std::swap(first, second);
+  // A founder that waits has no link to any peer, so the node's advice would name running ones.
+  const bool lacks_only_links = second.causes.size() == 1 && second.Has(Cause::kNoMajority);
+  if (cause == Cause::kFounding && lacks_only_links) second.next_step.clear();
   AddTrouble(first, second);
   first.is_ready = false;
   first.causes.erase(Cause::kOnlyBarred);

@@ -94,6 +94,18 @@ TEST_F(HealthTest, AFollowerThatFetchesTheLogIsReadyWhileItsStateIsYoung) {
   EXPECT_FALSE(status.verdict.is_ready);
 }
 
+TEST_F(HealthTest, AFounderThatWaitsNamesOnlyThoseThatItWaitsFor) {
+  NodeStatus alone{};
+  alone.verdict = {ServerState::kWaiting, "it reaches no majority", "Start these: b, c"};
+  alone.verdict.causes.insert(VerdictCause::kNoMajority);
+  NodeStatus founder = alone;
+  detail::AddWait(founder, "it waits for c", VerdictCause::kFounding);
+  EXPECT_EQ(founder.verdict.next_step, "");
+  EXPECT_TRUE(founder.verdict.Has(VerdictCause::kNoMajority));
+  detail::AddWait(alone, "it waits for something else");
+  EXPECT_EQ(alone.verdict.next_step, "Start these: b, c");
+}
+
 TEST_F(HealthTest, NeitherAWaitNorAForkHidesAnotherTrouble) {
   condition_.strangers = {n3};
   condition_.has_met_peers = false;
