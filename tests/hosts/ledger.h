@@ -17,7 +17,7 @@
 #include <string>
 #include <utility>
 
-#include "quorate/machine.h"
+#include "paxos/session/service_machine.h"
 
 namespace hosts {
 

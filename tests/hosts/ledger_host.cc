@@ -1,6 +1,7 @@
 // A host of ledgers (ledger.h), or their client, as tests/rig/hosts.py runs them. It reads one
 // order from each line. An answer is any number of lines, and then "ok" or "error: WHY". The start
-// is answered like an order. Against release 0.4 it compiles as a host without a journal.
+// is answered like an order. Against release 0.4 it compiles as a host without a journal, so this
+// file and ledger.h include headers by the paths of that release.
 //
 //   ledger_host host DIRECTORY SELF TLS HEARTBEAT_MS spread|stay
 //   ledger_host client SERVERS TLS
@@ -14,8 +15,9 @@
 
 #include "ledger.h"  // without a folder, since the tree of a release lacks it
 #include "net/service/certificates.h"
-#include "quorate/host.h"
-#if __has_include("quorate/host.h")
+#include "net/service/host.h"
+#if __has_include("net/service/groups_client.h")
+#include "net/service/groups_client.h"
 #define QUORATE_HAS_TRUNKS
 #endif
 
