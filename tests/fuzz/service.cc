@@ -9,6 +9,7 @@
 #include "net/service/host/host_protocol.h"
 #include "net/service/server/server.h"
 #include "net/service/survey.h"
+#include "paxos/reasons.h"
 #include "paxos/session/client.h"
 #include "storage/seal.h"
 #include "tests/fuzz/target.h"
@@ -95,7 +96,7 @@ class LoneServer {
     }
   }
   Status OnResponse(std::string_view bytes) {
-    const SessionResponse response = *Decode<SessionResponse>(bytes);
+    const SessionResponse response = *paxos::detail::DecodeWithReasons<SessionResponse>(bytes);
     if (response.id != awaited_) return Status::Ok();
     answer_ = response.answer;
     runtime_.Stop();
