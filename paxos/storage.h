@@ -101,7 +101,8 @@ class Storage {
   virtual void NameSnapshot(const SnapshotNaming& /*naming*/, PersistSeq /*seq*/) {}
 
   // The state of a snapshot that OnSnapshotSaved told of, from byte `offset` on, at most
-  // `bytes_max` of it. kNotFound: it is gone, since another one was named. From any thread.
+  // `bytes_max` of it. kNotFound: it is gone, since another one was named. An error for which a
+  // retry can help, such as kOverloaded, is not taken for damage. From any thread.
   virtual Result<std::string> ReadSnapshot(const SnapshotInfo& /*snapshot*/,
                                            std::uint64_t /*offset*/, std::size_t /*bytes_max*/) {
     return Status(ErrorCode::kNotFound, "this storage keeps no snapshots");

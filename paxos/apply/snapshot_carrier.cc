@@ -26,6 +26,9 @@ bool NeedsOwnSnapshot(const Replica& replica) {
          (log.HasState() && log.newest().mark > replica.learner().reached());
 }
 
+// [H1] A read that may succeed later, as when descriptors have run out, says nothing of the data.
+bool ShowsDamage(const Status& read) { return !read.ok() && !read.RetryCanHelp(); }
+
 // A snapshot without bytes would be taken for a hollow one.
 class NeverEmpty final : public FrozenState {
  public:
@@ -66,7 +69,7 @@ bool SnapshotCarrier::SkipIfDamaged(DurableState& durable) {
   if (disk_ != nullptr || !storage_.Heals() || mark == Slot{} || durable.forgotten != Slot{})
     return false;
   const Status read = SnapshotLoader::Check(durable.snapshot, storage_);
-  if (read.ok()) return false;
+  if (!ShowsDamage(read)) return false;
   for (Slot next{1}; next <= mark;) {
     const auto entries = storage_.ReadChosen(next, mark, kReadBytes);
     if (!entries || entries->empty()) return false;
@@ -132,7 +135,7 @@ Saved SnapshotCarrier::Save(const Applier& applier, const StateStep& step) {
 Result<std::string> SnapshotCarrier::Read(Replica& replica, const SnapshotInfo& snapshot,
                                           std::uint64_t offset, std::size_t bytes_max) {
   Result<std::string> bytes = storage_.ReadSnapshot(snapshot, offset, bytes_max);
-  if (bytes.has_value()) return bytes;
+  if (bytes.has_value() || !ShowsDamage(bytes.error())) return bytes;
   return offset <= snapshot.bytes ? OnDamaged(replica, snapshot, bytes.error()) : bytes;
 }
 
@@ -160,7 +163,7 @@ bool SnapshotCarrier::BeginHealing(Replica& replica, const SnapshotInfo& snapsho
   if (!storage_.Heals()) return false;
   const Status read =
       lost_database_.ok() ? SnapshotLoader::Check(snapshot, storage_) : lost_database_;
-  if (read.ok()) return false;
+  if (!ShowsDamage(read)) return false;
   Note(read);
   replica.OnSnapshotDamaged();
   replica.BeginHealing(Learner::Loss::kState);

@@ -1,10 +1,14 @@
 #include "storage/snapshots/snapshot_store.h"
 
 #include <algorithm>
+#include <array>
+#include <cerrno>
 #include <charconv>
 #include <system_error>
 #include <utility>
 #include <vector>
+
+#include "storage/log/leveldb_terms.h"
 
 namespace paxos::storage {
 namespace {
@@ -14,6 +18,13 @@ constexpr const char* kReceiving = "receiving";
 
 // Between two questions whether the file may grow.
 constexpr std::size_t kPieceBytes = 1024 * 1024;
+
+// [H1] The node takes other errors of a read for damage.
+Status AsOverloadedIfShort(const Status& failure) {
+  const auto is_cause = [&](int error) { return detail::QuotesErrno(failure, error); };
+  if (std::ranges::none_of(std::array{EMFILE, ENFILE, ENOMEM}, is_cause)) return failure;
+  return {ErrorCode::kOverloaded, failure.message()};
+}
 
 }  // namespace
 
@@ -181,11 +192,11 @@ Result<std::string> SnapshotStore::Read(const SnapshotInfo& snapshot, std::uint6
                                         std::size_t bytes_max) const {
   if (is_stopping_) return Status(ErrorCode::kUnavailable, "the storage ends");
   Result<SnapshotReader> file = SnapshotReader::Open(PathOf(snapshot));
-  if (!file) return file.error();
+  if (!file) return AsOverloadedIfShort(file.error());
   if (file->snapshot() != snapshot || offset > snapshot.bytes)
     return Status(ErrorCode::kNotFound, "the snapshot of slot " + ShortText(snapshot.mark));
   Result<std::string> state = file->Read(offset, bytes_max);
-  if (!state) return state.error().Annotate(PathOf(snapshot));
+  if (!state) return AsOverloadedIfShort(state.error()).Annotate(PathOf(snapshot));
   return state;
 }
 

@@ -965,6 +965,29 @@ TEST_F(DamagedSnapshotTest, AskingForWhatNeverWasIsNoDamage) {
   EXPECT_TRUE(disk_.saving.empty() && disk_.losses.empty());
 }
 
+TEST_F(DamagedSnapshotTest, H1_AShortageIsNoDamage) {
+  disk_.damage = {ErrorCode::kOverloaded, "too many open files"};
+  Receive(FetchSnapshot{stored_, 0});
+  EXPECT_TRUE(disk_.saving.empty() && disk_.losses.empty());
+  EXPECT_EQ(node_->damage().found, 0U);
+  disk_.damage = Status::Ok();
+  Receive(FetchSnapshot{stored_, 0});
+  EXPECT_TRUE(std::holds_alternative<SnapshotPart>(disk_.sent.back().message));
+}
+
+TEST_F(DamagedSnapshotTest, H1_AShortageEndsAStartAndBeginsNoRepair) {
+  ReplicaOptions options = NodeOf(n1);
+  options.levels = stored_.position.levels;
+  disk_.heals = true;
+  disk_.damage = {ErrorCode::kOverloaded, "too many open files"};
+  for (Slot slot{1}; slot <= stored_.mark; slot = slot.next()) disk_.stored.push_back({slot, v});
+  for (const Slot forgotten : {stored_.mark, Slot{}}) {
+    disk_.recovered->forgotten = forgotten;
+    Node node(options, disk_, disk_, disk_, disk_);
+    EXPECT_EQ(node.Start(now_).code(), ErrorCode::kOverloaded);
+  }
+}
+
 TEST_F(DamagedSnapshotTest, ATryThatTimedOutIsRepeatedAtOnceAndAnyOtherAfterAPause) {
   Receive(FetchSnapshot{stored_, 0});
   node_->OnSnapshotLost(S(5), {ErrorCode::kTimeout, "it hangs"});

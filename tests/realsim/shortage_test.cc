@@ -4,6 +4,7 @@
 #include "quorate/admin.h"
 #include "quorate/client.h"
 #include "quorate/host.h"
+#include "storage/snapshots/snapshot_store.h"
 #include "tests/realsim/scene.h"
 
 namespace paxos::sim::os::shortage_test {
@@ -20,7 +21,7 @@ std::string OutcomeOnceThereAreEnough(const Call& call) {
       std::string outcome = RunOn(machine, [&] {
         const auto result = call();
         if (result) return "ok";
-        return result.error().code() == ErrorCode::kOverloaded ? "shortage" : "no server";
+        return result.error().code() == ErrorCode::kOverloaded ? "shortage" : "another error";
       });
       if (outcome != "shortage") return machine.descriptors_max > 0 ? outcome : "it needs none";
     }
@@ -52,18 +53,28 @@ TEST(ShortageTest, TheErrorNamesTheCause) {
             }));
 }
 
+TEST(ShortageTest, H1_ASnapshotThatCannotBeOpenedMayBeReadLater) {
+  const auto read = [] {
+    const storage::SnapshotStore store(storage::FileSystem::Posix(), "data",
+                                       [] { return Status::Ok(); });
+    return store.Read({.mark = Slot{1}}, 0, 1);
+  };
+  EXPECT_EQ(OutcomeOnceThereAreEnough(read), "another error");  // there is no such file
+}
+
 TEST(ShortageTest, TheLockClientsReturnAnError) {
   const lockservice::SessionOptions options{.client = {.endpoints = {kNobody}}};
   EXPECT_EQ(OutcomeOnceThereAreEnough([&] { return lockservice::Observer::Open(options); }), "ok");
   EXPECT_EQ(OutcomeOnceThereAreEnough([&] { return lockservice::Session::Open(options); }),
-            "no server");
+            "another error");
 }
 
 TEST(ShortageTest, CallsAboutTheLockServersReturnAnError) {
   const lockservice::MembersCall call{.endpoints = {kNobody}};
-  EXPECT_EQ(OutcomeOnceThereAreEnough([&] { return lockservice::AskMembers(call); }), "no server");
+  EXPECT_EQ(OutcomeOnceThereAreEnough([&] { return lockservice::AskMembers(call); }),
+            "another error");
   EXPECT_EQ(OutcomeOnceThereAreEnough([&] { return lockservice::HandOver(call, {}); }),
-            "no server");
+            "another error");
 }
 
 }  // namespace

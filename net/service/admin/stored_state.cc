@@ -44,18 +44,22 @@ class Replayer final : private Storage, private Transport, private NodeEvents {
     for (const AcceptedEntry& accepted : durable->accepted)
       found_.ballot = std::max({found_.ballot, accepted.ballot, accepted.entry->first_ballot});
     if (reading_ != Reading::kSalvage) return durable;
-    ChooseBeginning(*durable);
+    if (Status chosen = ChooseBeginning(*durable); !chosen.ok()) return chosen;
     TakeAcceptedAsChosen(*durable);
     return durable;
   }
 
   // A whole snapshot spares the entries that it covers, which may have a gap.
-  void ChooseBeginning(DurableState& durable) {
-    if (durable.snapshot.bytes == 0) return;
-    if (SnapshotLoader::Check(durable.snapshot, disk_).ok())
+  Status ChooseBeginning(DurableState& durable) {
+    if (durable.snapshot.bytes == 0) return Status::Ok();
+    Status read = SnapshotLoader::Check(durable.snapshot, disk_);
+    if (read.ok())
       durable.forgotten = durable.snapshot.mark;
+    else if (read.RetryCanHelp())
+      return read;
     else if (durable.forgotten == Slot{})
       durable.snapshot = {};
+    return Status::Ok();
   }
 
   // Up to the first gap, and as one leader proposed them.
