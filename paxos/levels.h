@@ -47,6 +47,8 @@ inline constexpr std::uint32_t kReadReplicaLevel = 5;
 inline constexpr std::uint32_t kInstanceLevel = 7;
 // 9: snapshots of typed machines and of SQLite may have forms that keep what older ones lost.
 inline constexpr std::uint32_t kExactStateLevel = 9;
+// 11: the log has terms: the shapes of the program, the options of sessions, the time of day [U3].
+inline constexpr std::uint32_t kTermsLevel = 11;
 inline constexpr std::uint32_t kCoreLevel = kExactStateLevel;
 
 namespace detail {

@@ -26,6 +26,9 @@ struct ApplyContext {
   // In force here, and so the same on every node [U1]. Replies must not depend on what a program
   // understands beyond them.
   Levels levels{};
+  // Within a SessionTable: the leader's clock, the same on every node. It never falls. None until
+  // the log has one, which takes a Service whose members all run release 0.7 or later.
+  std::optional<TimeOfDay> time_of_day{};
 };
 
 // A final reply to the request (session, seq), which may be another than the one just applied: the

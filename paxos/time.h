@@ -35,6 +35,9 @@ struct LogClock {
 };
 using LogTime = LogClock::time_point;
 
+// UTC, as a leader has put it into the log.
+using TimeOfDay = std::chrono::sys_time<std::chrono::microseconds>;
+
 inline constexpr Instant kNever = Instant::max();
 
 // The largest clock-rate error that leases and sessions assume, as a fraction (rho of S01 and S02).

@@ -103,4 +103,5 @@ using paxos::Levels;
 using paxos::LogTime;
 using paxos::ServiceMachine;
 using paxos::SessionId;
+using paxos::TimeOfDay;
 }  // namespace quorate

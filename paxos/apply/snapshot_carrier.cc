@@ -114,7 +114,8 @@ std::optional<Status> SnapshotCarrier::Do(Applier& applier, const StateStep& ste
 }
 
 Saved SnapshotCarrier::Save(const Applier& applier, const StateStep& step) {
-  const SavingFor purpose({step.at.position.levels.core, step.compares});
+  const Levels& levels = step.at.position.levels;
+  const SavingFor purpose({levels.core, step.compares, levels.machine});
   if (!step.commits) return machine_.Freeze();
   // [K3] Another thread may have met damage.
   if (Status failure = applier.failure(); !failure.ok()) return failure;

@@ -25,6 +25,7 @@ struct CallContext {
   // Whom the caller's certificate names: a user, or "server:" and the id of a node or the name of a
   // host. Empty without TLS, and unless the machine NeedsUsers. The bytes last only during Apply.
   std::string_view user{};
+  std::optional<TimeOfDay> time_of_day{};  // as in ApplyContext
 };
 
 // The final answer to a call that was left waiting.
@@ -111,6 +112,20 @@ class SessionStateMachine {
   // Say false if you do not override IsRevoked, as typed machines do. A Service then confirms
   // keep-alives also while this machine is busy, so a long call puts no session in jeopardy.
   [[nodiscard]] virtual bool MayRevoke() const { return true; }
+
+  // ---- [U3] The *shapes* of a program describe the types of its calls, replies and state. A typed
+  // machine knows them. The log has the shapes that all members have *agreed* on, and a machine
+  // takes and saves nothing beyond these. Empty shapes say that nothing is known.
+  // Equal in programs with equal types, whichever compiler has built them.
+  [[nodiscard]] virtual std::string Shapes() const { return {}; }
+  // kForeign: this program would misread what was written in the `agreed` shapes.
+  [[nodiscard]] virtual Status CheckShapes(std::string_view /*agreed*/) const {
+    return Status::Ok();
+  }
+  // These shapes, which have passed the check, were in force in the state that was just restored.
+  virtual void UseShapes(std::string_view /*agreed*/) {}
+  // A command of the log puts these shapes, which have passed the check, in force.
+  virtual void OnNewShapes(std::string_view agreed) { UseShapes(agreed); }
 };
 
 }  // namespace paxos

@@ -12,8 +12,9 @@
 namespace paxos::detail {
 
 struct SavePurpose {
-  std::uint32_t core_level = kCoreLevel;  // of the log at the snapshot's mark
-  bool is_compared = false;               // [C4]
+  std::uint32_t core_level = kCoreLevel;     // of the log at the snapshot's mark
+  bool is_compared = false;                  // [C4]
+  std::uint32_t machine_level = UINT32_MAX;  // of the log at the snapshot's mark
 
   // [U1] Every member reads the forms of kExactStateLevel.
   [[nodiscard]] bool AllowsExactForms() const { return core_level >= kExactStateLevel; }

@@ -113,7 +113,7 @@ class Typed final : public ServiceMachine {
     return TakeLate(context);
   }
   std::vector<LateReply> OnCancel(const CallContext& where, std::uint64_t target) override {
-    Context context = Without({where.index, where.log_time, where.levels});
+    Context context = Without({where.index, where.log_time, where.levels, where.time_of_day});
     awaited_.erase({where.session, target});
     if constexpr (Hooks::kHasOnCancel) logic_->OnCancel(CallKey{where.session, target}, context);
     return TakeLate(context);
@@ -197,7 +197,10 @@ class Typed final : public ServiceMachine {
   static std::string NotUnderstood() { return {detail::kNotUnderstood}; }
 
   Context Without(const ApplyContext& where) {
-    return {{.index = where.index, .log_time = where.log_time, .levels = where.levels},
+    return {{.index = where.index,
+             .log_time = where.log_time,
+             .levels = where.levels,
+             .time_of_day = where.time_of_day},
             kLevel,
             events_};
   }

@@ -83,6 +83,12 @@ class WatchedMachine final : public ServiceMachine {
   [[nodiscard]] std::uint32_t UnderstoodLevel() const override {
     return machine_->UnderstoodLevel();
   }
+  [[nodiscard]] std::string Shapes() const override { return machine_->Shapes(); }
+  [[nodiscard]] Status CheckShapes(std::string_view agreed) const override {
+    return machine_->CheckShapes(agreed);
+  }
+  void UseShapes(std::string_view agreed) override { machine_->UseShapes(agreed); }
+  void OnNewShapes(std::string_view agreed) override { machine_->OnNewShapes(agreed); }
 
  private:
   // One of the user's functions, and what to do if it is slow or throws.
