@@ -538,14 +538,14 @@ add_test(NAME EmbedTest.AgainstTheInstalledPackage
     --test-command ${CMAKE_CTEST_COMMAND} --output-on-failure)
 set_tests_properties(EmbedTest.Installs PROPERTIES
   LABELS install FIXTURES_SETUP installed)
-add_test(NAME EmbedTest.WhatReleasesDeclaredIsThere
+add_test(NAME EmbedTest.TheHeadersOfTheManualCompile
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/headers_test ${prefix})
 add_test(NAME EmbedTest.AMistakeInATypedMachineGivesOneClearError
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/typed_errors_test ${prefix})
-set_tests_properties(EmbedTest.AgainstTheInstalledPackage EmbedTest.WhatReleasesDeclaredIsThere
+set_tests_properties(EmbedTest.AgainstTheInstalledPackage EmbedTest.TheHeadersOfTheManualCompile
   EmbedTest.AMistakeInATypedMachineGivesOneClearError PROPERTIES
   LABELS install FIXTURES_REQUIRED installed ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}")
-set_property(TEST EmbedTest.Installs EmbedTest.WhatReleasesDeclaredIsThere APPEND PROPERTY LABELS promises)
+set_property(TEST EmbedTest.Installs EmbedTest.TheHeadersOfTheManualCompile APPEND PROPERTY LABELS promises)
 if(TARGET realsim)
   add_test(NAME EmbedTest.TheReadmeAndTheGuideRunAsTheyAreWritten
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/readme_program_test ${prefix})

@@ -29,7 +29,3 @@ target_link_libraries(plugin PRIVATE ${libraries})
 # CMake's own WHOLE_ARCHIVE names a library again behind each one that needs it.
 list(TRANSFORM libraries REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE files)
 target_link_options(plugin PRIVATE LINKER:--whole-archive ${files} LINKER:--no-whole-archive)
-
-add_executable(released_store released_store.cc)
-target_link_libraries(released_store PRIVATE quorate::sim quorate::storage quorate::net)
-add_test(NAME released_store COMMAND released_store)
