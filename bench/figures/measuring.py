@@ -12,7 +12,7 @@ from pathlib import Path
 from peerlib import Result  # first, since it sets the path of cluster
 
 from cluster import BIN, run
-from stored import file_of
+from stored import GROUPS_PARTS, file_of
 
 COMMANDS = {
     "libraries": "bench/libraries --c 1 16 256 4096 --bytes 104 --rounds 3 --warm 0.5 --secs 2",
@@ -22,7 +22,8 @@ COMMANDS = {
              "bench/libraries --loads store-write store-read --c 256 --rounds 1",
     "groups": "bench/groups --groups 1 10 --c 1000 --rounds 3 --secs 2; "
               "bench/groups --groups 100 --c 1000 --rounds 3 --secs 2 --trouble",
-    "thousand": "bench/groups --groups 1000 --c 1000 --rounds 1 --secs 5 --recovery --trouble",
+    "thousand": "bench/groups --groups 1000 --c 1000 --rounds 5 --secs 5",
+    "recovery": "bench/groups --groups 1000 --c 1000 --rounds 1 --secs 5 --recovery --trouble",
     "failover": "lockbench --spawn 3 --nemesis kill-leader --strikes 20",
     "networks": "bench/networks --rows frozen black-holed --runs 4; "
                 "bench/networks --rows hidden one-way narrow restart far snapshot --runs 2",
@@ -63,7 +64,8 @@ def result_lines(root: Path, command: str) -> str:
 
 
 def measure(root: Path, parts: list[str]) -> None:
-    if missing := [name for name in PROGRAMS if not Path(BIN, name).exists()]:
+    needed = ("groups_bench",) if set(parts) <= set(GROUPS_PARTS) else PROGRAMS
+    if missing := [name for name in needed if not Path(BIN, name).exists()]:
         sys.exit(f"{BIN} lacks {', '.join(missing)}; build them with:\n"
                  "  cmake --preset release && cmake --build --preset release -t quorate_bench")
     failed = []

@@ -5,13 +5,11 @@ import textwrap
 
 import tables
 from peerlib import Result
-from stored import ETCD, HOST, LIBRARIES, OTHER_LIBRARIES, ZOOKEEPER, Part, Parts, cycles
+from stored import ETCD, GROUPS_PARTS, HOST, LIBRARIES, OTHER_LIBRARIES, ZOOKEEPER, Part, Parts, cycles
 
 MAIN_LOADS = [("commit", 1), ("commit", 256)]
 # These parts compare Quorate with nothing, so each group of them may have a setting of its own.
 FAILOVER_PARTS, NETWORK_PARTS = ("failover", "members"), ("networks",)
-# These are compared only with the peers of their own runs.
-GROUPS_PARTS = ("groups", "thousand")
 # The labels of lockbench's changes of members.
 CHANGES = {"add": "add a server", "replace": "replace a running server",
            "remove-follower": "remove a follower", "remove-leader": "remove the leader",
@@ -247,8 +245,8 @@ def for_the_reference(parts: Parts) -> dict[str, str]:
             "groups": "\n".join(["![Commits a second by the number of groups](by-groups.svg)\n",
                                  paragraph(groups_text(*groups)), groups_table(*groups)])
             + own_setting(parts, GROUPS_PARTS),
-            "trouble": trouble_table(*groups),
-            "thousand": recovery_table(parts["thousand"]),
+            "trouble": trouble_table(parts["groups"], parts["recovery"]),
+            "thousand": recovery_table(parts["recovery"]),
             "failover": failover_table(parts) + own_setting(parts, FAILOVER_PARTS),
             "networks": networks_tables(parts["networks"].results) + own_setting(parts, NETWORK_PARTS),
             "members": members_table(parts["members"]) + own_setting(parts, FAILOVER_PARTS),

@@ -13,6 +13,8 @@ OTHER_LIBRARIES = {"libraft": "libraft", "dragonboat": "dragonboat",
                    "dragonboat-sessions": "dragonboat with sessions", "hashicorp": "hashicorp/raft"}
 LIBRARIES = {"Node": "`Node`", "Service": "`Service`", **OTHER_LIBRARIES}
 HOST = "`Host`"
+# These are compared only with the peers of their own runs.
+GROUPS_PARTS = ("groups", "thousand", "recovery")
 
 
 class Pair(NamedTuple):
