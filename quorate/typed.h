@@ -106,6 +106,7 @@ using paxos::EncodeQuestion;
 using paxos::kWaits;
 using paxos::MayWait;
 using paxos::ReplyTo;
+using paxos::Since;
 using paxos::Typed;
 using paxos::service::TypedClient;
 }  // namespace quorate

@@ -4,9 +4,9 @@
 //
 // The leaves are those of paxos/codec/archive.h. Beyond them, a float is the varint of its bits,
 // arrays and tuples are their elements, and an unordered container is sorted by its elements'
-// bytes. A class begins with its BOOST_CLASS_VERSION. Version N is written and read only from
-// machine level N + 1 on, so old and new programs agree on every call and reply during an upgrade
-// [U1].
+// bytes. A class begins with its version: its BOOST_CLASS_VERSION, or N if it has a field that is
+// Since<N + 1>. Version N is written and read only from machine level N + 1 on [U1], and only if
+// the cursor allows it [U3]. So old and new programs agree on every call and reply in an upgrade.
 #pragma once
 
 #include <algorithm>
@@ -23,10 +23,14 @@
 #include <string_view>
 #include <tuple>
 #include <type_traits>
+#include <typeinfo>
+#include <utility>
 #include <vector>
 
 #include "paxos/codec/archive.h"
 #include "paxos/typed/described.h"
+#include "paxos/typed/shapes/cursor.h"
+#include "paxos/typed/since.h"
 
 namespace paxos {
 namespace detail {
@@ -76,13 +80,36 @@ class CallArchive {
       return *this & value.value();
     } else if constexpr (shape::kIs<Bare, NamedValue>) {
       return *this & value.value;
+    } else if constexpr (kIsFieldSince<Bare>) {
+      static_assert(
+          Bare::kLevel <= kProgramLevel,
+          "a field is Since<N>: give your machine `static constexpr std::uint32_t kLevel` "
+          "of at least N");
+      return self().HasFieldOf(Bare::kLevel - 1) ? *this & value.value : self();
     } else {
+      if (cursor_ != nullptr) [[unlikely]]
+        cursor_->Enter(typeid(Bare));
       Walk(const_cast<Bare&>(value));
+      if (cursor_ != nullptr) [[unlikely]]
+        cursor_->Leave();
       return self();
     }
   }
 
  protected:
+  CallArchive(std::uint32_t level, ShapeCursor* cursor) : level_(level), cursor_(cursor) {}
+
+  // Of the class that is next.
+  [[nodiscard]] unsigned AllowedVersion() const {
+    return cursor_ == nullptr ? level_ - 1 : std::min(level_ - 1, cursor_->NewestVersion());
+  }
+  void ChooseVersion(unsigned version) {
+    if (cursor_ != nullptr) cursor_->ChooseVersion(version);
+  }
+  bool ChooseAlternative(std::size_t index) {
+    return cursor_ == nullptr || cursor_->ChooseAlternative(index);
+  }
+
   // Version N of a class needs level N + 1.
   template <class T>
   static constexpr unsigned VersionOf() {
@@ -129,6 +156,9 @@ class CallArchive {
     Walk(bits);
     if constexpr (Archive::is_loading::value) value = std::bit_cast<T>(bits);
   }
+
+  std::uint32_t level_;
+  ShapeCursor* cursor_;
 };
 
 template <std::uint32_t kProgramLevel>
@@ -137,14 +167,15 @@ class CallWriter : public CallArchive<CallWriter<kProgramLevel>, kProgramLevel> 
   using is_saving = std::true_type;
   using is_loading = std::false_type;
 
-  // Appends to `out`, in the versions that `level` allows.
-  CallWriter(std::string* out, std::uint32_t level) : out_(out), level_(level) {}
+  // Appends to `out`, in the versions that `level` and `cursor` allow.
+  CallWriter(std::string* out, std::uint32_t level, ShapeCursor* cursor = nullptr)
+      : CallArchive<CallWriter, kProgramLevel>(level, cursor), out_(out) {}
 
   template <class T>
   CallWriter& operator<<(const T& value) {
     return *this & value;
   }
-  // The highest BOOST_CLASS_VERSION that it has met.
+  // The highest class version that it has met.
   [[nodiscard]] unsigned newest_version() const { return newest_version_; }
 
  private:
@@ -162,6 +193,7 @@ class CallWriter : public CallArchive<CallWriter<kProgramLevel>, kProgramLevel> 
   template <class T>
   void OneOf(T& value) {
     Plain(value.index());
+    this->ChooseAlternative(value.index());
     std::visit([this](auto& alternative) { *this& alternative; }, value);
   }
   template <class T>
@@ -184,13 +216,30 @@ class CallWriter : public CallArchive<CallWriter<kProgramLevel>, kProgramLevel> 
   template <class T>
   void Class(T& value) {
     newest_version_ = std::max(newest_version_, this->template VersionOf<T>());
-    const unsigned version = std::min(this->template VersionOf<T>(), level_ - 1);
+    const unsigned allowed = this->AllowedVersion();
+    const unsigned version = std::min(this->template VersionOf<T>(), allowed);
+    const OpenClass outer = std::exchange(open_, {out_->size(), version, allowed});
+    this->ChooseVersion(allowed);
     Plain(version);
     boost::serialization::serialize_adl(*this, value, version);
+    open_ = outer;
+  }
+  // The field raises the version that is written already. Since keeps that within one byte.
+  bool HasFieldOf(unsigned version) {
+    newest_version_ = std::max(newest_version_, version);
+    if (version > open_.allowed) return false;
+    if (version > open_.version) (*out_)[open_.begin] = static_cast<char>(open_.version = version);
+    return true;
   }
 
+  struct OpenClass {
+    std::size_t begin = 0;
+    unsigned version = 0;
+    unsigned allowed = 0;
+  };
+
   std::string* out_;
-  std::uint32_t level_;
+  OpenClass open_;
   unsigned newest_version_ = 0;
 };
 
@@ -200,13 +249,17 @@ class CallReader : public CallArchive<CallReader<kProgramLevel>, kProgramLevel> 
   using is_saving = std::false_type;
   using is_loading = std::true_type;
 
-  // `bytes` must outlive it. It refuses the versions that `level` does not allow.
-  CallReader(std::string_view bytes, std::uint32_t level) : reader_(bytes), level_(level) {}
+  // `bytes` must outlive it. It refuses what `level` or `cursor` does not allow.
+  CallReader(std::string_view bytes, std::uint32_t level, ShapeCursor* cursor = nullptr)
+      : CallArchive<CallReader, kProgramLevel>(level, cursor), reader_(bytes) {}
 
   template <class T>
   CallReader& operator>>(T&& value) {
     return *this & value;
   }
+
+  // The highest class version that it has read.
+  [[nodiscard]] unsigned newest_version() const { return newest_version_; }
 
   // After the value.
   Status Finish() {
@@ -220,6 +273,7 @@ class CallReader : public CallArchive<CallReader<kProgramLevel>, kProgramLevel> 
 
   // A class may contain itself, and the stack is finite.
   static constexpr std::size_t kDepthMax = 64;
+  static constexpr const char* kTooNew = "a class has a newer version than is understood here";
 
   [[nodiscard]] bool ok() const { return wrong_ == nullptr && reader_.ok(); }
   void Refuse(const char* why) {
@@ -241,7 +295,8 @@ class CallReader : public CallArchive<CallReader<kProgramLevel>, kProgramLevel> 
   void OneOf(T& value) {
     std::size_t index = 0;
     Plain(index);
-    if (index >= std::variant_size_v<T>) return Refuse("a variant has no such alternative");
+    if (index >= std::variant_size_v<T> || !this->ChooseAlternative(index))
+      return Refuse("a variant has no such alternative");
     [&]<std::size_t... kIndex>(std::index_sequence<kIndex...> /*all*/) {
       ((index == kIndex ? static_cast<void>(*this & value.template emplace<kIndex>()) : void()),
        ...);
@@ -265,17 +320,31 @@ class CallReader : public CallArchive<CallReader<kProgramLevel>, kProgramLevel> 
   void Class(T& value) {
     unsigned version = 0;
     Plain(version);
-    if (version > std::min(this->template VersionOf<T>(), level_ - 1))
-      Refuse("a class has a newer version than is understood here");
+    if (version > this->AllowedVersion()) Refuse(kTooNew);
     if (depth_ == kDepthMax) Refuse("classes are nested more than 64 deep");
     if (!ok()) return;
+    newest_version_ = std::max(newest_version_, version);
+    this->ChooseVersion(version);
+    const OpenClass outer = std::exchange(open_, {version, this->template VersionOf<T>()});
     ++depth_;
-    boost::serialization::serialize_adl(*this, value, version);
+    boost::serialization::serialize_adl(*this, value, std::min(version, open_.known));
     --depth_;
+    if (version > open_.known) Refuse(kTooNew);
+    open_ = outer;
+  }
+  bool HasFieldOf(unsigned version) {
+    open_.known = std::max(open_.known, version);
+    return version <= open_.version;
   }
 
+  struct OpenClass {
+    unsigned version = 0;
+    unsigned known = 0;  // the highest version that its `serialize` has shown so far
+  };
+
   BinaryReader reader_;
-  std::uint32_t level_;
+  OpenClass open_;
+  unsigned newest_version_ = 0;
   std::size_t depth_ = 0;
   const char* wrong_ = nullptr;
 };

@@ -18,6 +18,7 @@
 #include "paxos/session/requests.h"
 #include "paxos/session/state_machine.h"
 #include "paxos/typed/call_archive.h"
+#include "paxos/typed/shapes/agreed.h"
 
 namespace paxos {
 
@@ -45,7 +46,9 @@ class Context : public CallContext {
   // Ends the wait of an earlier call, whose Apply returns MayWait<T>. Once for each call.
   template <class T>
   void Reply(const CallKey& to, const std::type_identity_t<T>& reply) {
-    late_.push_back({to.session, to.seq, Bytes({detail::kUnderstood}, reply)});
+    std::optional<detail::ShapeCursor> cursor = agreed_.CursorForReply(typeid(T));
+    late_.push_back(
+        {to.session, to.seq, Bytes({detail::kUnderstood}, reply, cursor ? &*cursor : nullptr)});
     late_types_.push_back(&typeid(T));
   }
 
@@ -59,7 +62,7 @@ class Context : public CallContext {
     if constexpr (std::is_same_v<T, std::string_view> || std::is_same_v<T, const char*>) {
       Emit(std::move(name), std::string(data));
     } else {
-      events_.push_back({.name = std::move(name), .data = Bytes({}, data)});
+      events_.push_back({.name = std::move(name), .data = Bytes({}, data, nullptr)});
     }
   }
 
@@ -67,19 +70,21 @@ class Context : public CallContext {
   template <class Logic>
   friend class Typed;
 
-  Context(const CallContext& where, std::uint32_t program_level, std::vector<EmittedEvent>& events)
-      : CallContext(where), program_level_(program_level), events_(events) {}
+  Context(const CallContext& where, std::uint32_t program_level, const detail::AgreedShapes& agreed,
+          std::vector<EmittedEvent>& events)
+      : CallContext(where), program_level_(program_level), agreed_(agreed), events_(events) {}
 
   template <class T>
-  std::string Bytes(std::string bytes, const T& value) const {
-    detail::CallWriter<detail::kAnyLevel> writer(&bytes, levels.machine);
+  std::string Bytes(std::string bytes, const T& value, detail::ShapeCursor* cursor) const {
+    detail::CallWriter<detail::kAnyLevel> writer(&bytes, levels.machine, cursor);
     if ((writer << value).newest_version() < program_level_) return bytes;
     throw std::logic_error(
-        "BOOST_CLASS_VERSION N of a reply or event takes effect at machine level N + 1: give the "
-        "machine a kLevel of at least that");
+        "a reply or event has a field that is Since<N>, or BOOST_CLASS_VERSION N - 1: give the "
+        "machine a kLevel of at least N");
   }
 
   std::uint32_t program_level_;
+  const detail::AgreedShapes& agreed_;
   std::vector<EmittedEvent>& events_;
   std::vector<LateReply> late_;
   std::vector<const std::type_info*> late_types_;
@@ -97,15 +102,31 @@ constexpr std::uint32_t LevelOfType() {
   }
 }
 
+// `static constexpr bool kIsRetired`, or false.
+template <class T>
+constexpr bool IsRetired() {
+  if constexpr (requires { T::kIsRetired; }) {
+    return T::kIsRetired;
+  } else {
+    return false;
+  }
+}
+
 // A single type is encoded like a variant of one, so that more can be appended later.
 template <class T>
 using AsVariant = std::conditional_t<shape::Variant<T>, T, std::variant<T>>;
 
 template <class Logic, class Call>
+inline constexpr bool kHasApply = requires(Logic& logic, const Call& call, Context& context) {
+  logic.Apply(call, context);
+}
+|| requires(Logic& logic, const Call& call) { logic.Apply(call); };
+
+template <class Logic, class Call>
 auto InvokeApply(Logic& logic, const Call& call, Context& context) {
   constexpr bool kTakesContext = requires { logic.Apply(call, context); };
   constexpr bool kIsPlain = requires { logic.Apply(call); };
-  static_assert(kTakesContext || kIsPlain,
+  static_assert(kTakesContext || kIsPlain || IsRetired<Call>(),
                 "the machine needs `Apply(const T&)` or `Apply(const T&, paxos::Context&)` for "
                 "each type T of its `Call`, and the one named above lacks it");
   if constexpr (kTakesContext) {

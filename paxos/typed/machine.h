@@ -13,7 +13,8 @@
 //
 // The rules of quorate/machine.h hold. The state is what `serialize` names, and is
 // restored into a default-constructed object. A class that derives from DiskState has its state in
-// that database instead. Append new types to a variant, and never reorder it.
+// that database instead. A server refuses to start with types that would misread the cluster's
+// data, and holds back what the program of another member lacks (shapes/).
 //
 // These members are optional. One that is private or has a wrong signature is pointed out.
 //   Apply(const T&, Context&)               the log's time, the caller, events and late replies
@@ -37,6 +38,7 @@
 
 #include "paxos/typed/calls.h"
 #include "paxos/typed/hooks.h"
+#include "paxos/typed/shapes/program.h"
 #include "paxos/typed/state_archive.h"
 #include "quorate/machine.h"
 
@@ -65,9 +67,12 @@ class Typed final : public ServiceMachine {
   CallOutcome Apply(const CallContext& where, std::string_view bytes) override {
     const Result<Calls> call = detail::DecodeAt<Calls, kLevel>(bytes, where.levels.machine);
     if (!call) return {NotUnderstood()};
-    Context context(where, kLevel, events_);
-    std::optional<std::string> reply =
-        std::visit([&](const auto& each) { return Execute(each, context); }, *call);
+    Context context(where, kLevel, agreed_, events_);
+    const auto execute = [&]<class Call>(const Call& each) -> std::optional<std::string> {
+      if (!Admits<Call>(call->index(), bytes, where.levels.machine)) return NotUnderstood();
+      return Execute(each, call->index(), context);
+    };
+    std::optional<std::string> reply = std::visit(execute, *call);
     return {std::move(reply), TakeLate(context)};
   }
 
@@ -81,12 +86,16 @@ class Typed final : public ServiceMachine {
       using Questions = detail::AsVariant<typename Logic::Question>;
       const std::uint32_t level = levels.machine < kLevel ? levels.machine : detail::kAnyLevel;
       const auto question = detail::DecodeAt<Questions, detail::kAnyLevel>(bytes, level);
-      const auto answer = [&]<class Asked>(const Asked& each) {
-        if (level < detail::LevelOfType<Asked>()) return NotUnderstood();
+      const auto answer = [&]<class Asked>([[maybe_unused]] const Asked& each) {
+        if (detail::IsRetired<Asked>() || level < detail::LevelOfType<Asked>())
+          return NotUnderstood();
         std::string written{detail::kUnderstood};
-        detail::CallWriter<detail::kAnyLevel> writer(&written, level);
+        auto cursor = agreed_.CursorAt(&detail::ProgramShapes::questions, question->index(),
+                                       &detail::KindShape::reply);
+        detail::CallWriter<detail::kAnyLevel> writer(&written, level, cursor ? &*cursor : nullptr);
+        if constexpr (!detail::IsRetired<Asked>()) writer << logic().Answer(each);
         // Release 0.3 has allowed it, so it cannot be a static_assert as for replies.
-        if ((writer << logic().Answer(each)).newest_version() >= kLevel && tell_) {
+        if (writer.newest_version() >= kLevel && tell_) {
           std::exchange(tell_, nullptr)(
               "an answer has BOOST_CLASS_VERSION N, and the machine no kLevel of N + 1. Older "
               "clients cannot read it, and its new fields will be missing while servers are "
@@ -133,6 +142,10 @@ class Typed final : public ServiceMachine {
   }
   [[nodiscard]] std::optional<bool> CanRead(std::uint32_t level,
                                             std::string_view bytes) const override {
+    std::size_t kind = SIZE_MAX;
+    if (!bytes.empty()) BinaryReader(bytes).Read(kind);
+    const std::vector<detail::KindShape>& kinds = own().shapes.calls;
+    if (kind < kinds.size() && kinds[kind].is_retired) return std::nullopt;
     const Result<Calls> call = detail::DecodeAt<Calls, kLevel>(bytes, level);
     const auto needed = []<class Call>(const Call&) { return detail::LevelOfType<Call>(); };
     return call && std::visit(needed, *call) <= level;
@@ -147,6 +160,13 @@ class Typed final : public ServiceMachine {
     for (EmittedEvent& event : events_) events.push_back(std::move(event));
     events_.clear();
   }
+
+  // ---- the shapes [U3]
+  [[nodiscard]] std::string Shapes() const override { return own().encoded; }
+  [[nodiscard]] Status CheckShapes(std::string_view agreed) const override {
+    return detail::CheckAgreedShapes(own(), agreed);
+  }
+  void UseShapes(std::string_view agreed) override { agreed_.Use(own(), agreed); }
 
   // ---- the state
   [[nodiscard]] bool HasEqualSnapshots() const override {
@@ -190,9 +210,12 @@ class Typed final : public ServiceMachine {
   }
   void Swap(SessionStateMachine& other) override {
     logic_.swap(dynamic_cast<Typed&>(other).logic_);
+    std::swap(agreed_, dynamic_cast<Typed&>(other).agreed_);
   }
 
  private:
+  static const detail::OwnShapes& own() { return detail::ShapesOfServer<Logic>(); }
+
   // The same bytes in every program, since old and new ones must reply alike.
   static std::string NotUnderstood() { return {detail::kNotUnderstood}; }
 
@@ -202,6 +225,7 @@ class Typed final : public ServiceMachine {
              .levels = where.levels,
              .time_of_day = where.time_of_day},
             kLevel,
+            agreed_,
             events_};
   }
 
@@ -218,13 +242,27 @@ class Typed final : public ServiceMachine {
     return std::move(context.late_);
   }
 
+  // [U1] [U3] Whether the program of each member can read the call, which this one has read.
   template <class Call>
-  std::optional<std::string> Execute(const Call& call, Context& context) {
+  [[nodiscard]] bool Admits(std::size_t kind, std::string_view bytes, std::uint32_t level) const {
     static_assert(detail::LevelOfType<Call>() <= kLevel,
                   "a call has a higher kLevel than its machine, so it could never be made");
-    if (context.levels.machine < detail::LevelOfType<Call>()) return NotUnderstood();
+    if (level < detail::LevelOfType<Call>() || !detail::kHasApply<Logic, Call>) return false;
+    if (!agreed_.HoldBack() && !detail::IsRetired<Call>()) return true;
+    if (!agreed_.Admit(kind, level)) return false;
+    auto cursor =
+        agreed_.CursorAt(&detail::ProgramShapes::calls, kind, &detail::KindShape::request);
+    if (!cursor) return true;
+    detail::CallReader<kLevel> reader(bytes.substr(Encode(kind).size()), level, &*cursor);
+    return (reader >> *std::make_unique<Call>()).Finish().ok();
+  }
+
+  template <class Call>
+  std::optional<std::string> Execute(const Call& call, std::size_t kind, Context& context) {
     std::string bytes{detail::kUnderstood};
-    detail::CallWriter<kLevel> writer(&bytes, context.levels.machine);
+    std::optional<detail::ShapeCursor> cursor =
+        agreed_.CursorAt(&detail::ProgramShapes::calls, kind, &detail::KindShape::reply);
+    detail::CallWriter<kLevel> writer(&bytes, context.levels.machine, cursor ? &*cursor : nullptr);
     using Returned = detail::ReturnedBy<Logic, Call>;
     if constexpr (std::is_void_v<Returned>) {
       detail::InvokeApply(*logic_, call, context);
@@ -243,6 +281,7 @@ class Typed final : public ServiceMachine {
   }
 
   std::unique_ptr<Logic> logic_;
+  detail::AgreedShapes agreed_;
   std::vector<EmittedEvent> events_;
   // What waiting calls expect. It is no part of the state, and only serves to point out a mistake.
   static constexpr std::size_t kAwaitedMax = 1024;

@@ -8,6 +8,8 @@
 #include <unordered_set>
 
 #include "paxos/random.h"
+#include "paxos/time.h"
+#include "paxos/types.h"
 
 namespace call_archive_test {
 
