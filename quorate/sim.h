@@ -19,6 +19,7 @@ using paxos::EncodeQuestion;
 using paxos::Random;
 using paxos::Typed;
 using paxos::sim::CheckedCall;
+using paxos::sim::FormerVersion;
 using paxos::sim::MachineTest;
 using paxos::sim::Payload;
 using paxos::sim::SimulateMachine;

@@ -36,6 +36,8 @@ struct Seams {
   NodeEvents& observer;
   // Answers a client.
   std::function<void(SocketId to, std::string bytes)> send{};
+  // It is to run the former version of the state machine: see Workload::HasTwoVersions.
+  bool is_former = false;
 };
 
 // One life of a process: a node, its state machine and whatever stands in front of them. A crash
@@ -155,6 +157,15 @@ class Workload {
   [[nodiscard]] virtual bool HasEqualSnapshots() const { return true; }
   // Whether its programs bear Node::SliceBy, and so a state that lags behind their log.
   [[nodiscard]] virtual bool BearsSlices() const { return false; }
+
+  // Whether the run upgrades its state machine from a former version [U3]. All nodes then have the
+  // newest core, and the healing starts the new version on all of them. A process may be refused
+  // for its version, which OnEnd is told with kForeign.
+  [[nodiscard]] virtual bool HasTwoVersions() const { return false; }
+  // With two versions: the machine level of the former one, if that is installed on the node.
+  [[nodiscard]] virtual std::optional<std::uint32_t> FormerLevelOn(NodeId /*node*/) const {
+    return std::nullopt;
+  }
 };
 
 }  // namespace paxos::sim

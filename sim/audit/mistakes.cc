@@ -18,7 +18,7 @@ struct Wording {
 };
 
 // In the order of Mistake.
-constexpr std::array<Wording, 18> kWordings = {{
+constexpr std::array<Wording, 20> kWordings = {{
     {"NOT-DETERMINISTIC",
      "the state machine is not deterministic: two copies got the same calls, and differ.",
      "Apply, Answer and Snapshot may depend only on the state and on their arguments. Look for\n"
@@ -79,8 +79,15 @@ constexpr std::array<Wording, 18> kWordings = {{
     {"SNAPSHOT", "a machine that was restored from a snapshot is not equal to the original.",
      "Its operator==, or same_state, sees a difference. Let serialize name every field, in its\n"
      "own type. If a field may differ, as a cache may, set same_state to compare the rest."},
+    {"UPGRADE", "the two versions differ after the same commands.",
+     "Both apply one log during an upgrade, and the new one replays old calls. Raise its level,\n"
+     "and let it reply, answer and change the state as before until context.levels.machine has\n"
+     "come to that level. That includes a new field of the state."},
+    {"UPGRADE", "one version refuses what the other has written.",
+     "Append new types to a variant, and add fields only at a new level. Until the log has that\n"
+     "level, the new version must save snapshots that the former one can read."},
 }};
-static_assert(kWordings.size() == static_cast<std::size_t>(Mistake::kRestoredIsUnequal) + 1);
+static_assert(kWordings.size() == static_cast<std::size_t>(Mistake::kVersionRefused) + 1);
 
 }  // namespace
 

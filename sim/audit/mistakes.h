@@ -32,6 +32,9 @@ enum class Mistake : std::uint8_t {
   kSavingChanges,
   kSavingFails,
   kRestoredIsUnequal,
+  // Of two versions.
+  kVersionsDiffer,
+  kVersionRefused,
 };
 
 struct Flaw {

@@ -41,6 +41,7 @@ struct Swarm {
   std::optional<std::vector<Fault>> strikes{};
   // Machines that may join. Their ids follow those of the `nodes` founders.
   std::size_t spares = 0;
+  bool has_two_versions = false;  // as the workload says
 
   [[nodiscard]] std::size_t machines() const { return nodes + spares; }
 };

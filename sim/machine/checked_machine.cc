@@ -17,8 +17,10 @@ std::vector<MadeCall> CallsUpToBreach(const MachineTest<>& test, const std::stri
   CheckedMachine machine(test);
   try {
     for (const MadeCall& call : calls) {
-      machine.BeforeCommand({call.context.index, call.context.log_time, call.context.levels});
-      machine.Apply(call.context, call.payload);
+      const CallContext& context = call.context;
+      if (*call.agreed_shapes != machine.agreed_shapes()) machine.OnNewShapes(*call.agreed_shapes);
+      machine.BeforeCommand({context.index, context.log_time, context.levels, context.time_of_day});
+      machine.Apply(context, call.payload);
       if (!machine.broken_rule().empty()) break;
     }
   } catch (...) {
@@ -31,7 +33,7 @@ std::vector<MadeCall> CallsUpToBreach(const MachineTest<>& test, const std::stri
 
 CallOutcome CheckedMachine::Apply(const CallContext& context, std::string_view payload) {
   CallOutcome outcome = after_->Apply(context, payload);
-  calls_.push_back({context, std::string(payload), outcome.reply});
+  calls_.push_back({context, std::string(payload), outcome.reply, agreed_shapes_});
   const std::string reply = outcome.reply.value_or("");
   try {
     if (check_) check_({context, payload, reply, outcome, *before_, *after_, broken_rule_});
@@ -76,6 +78,18 @@ void CheckedMachine::TakeEvents(std::vector<EmittedEvent>& /*events*/) {
   std::vector<EmittedEvent> same;
   before_->TakeEvents(same);
   after_->TakeEvents(emitted_);
+}
+
+void CheckedMachine::UseShapes(std::string_view agreed) {
+  agreed_shapes_ = std::make_shared<std::string>(agreed);
+  before_->UseShapes(agreed);
+  after_->UseShapes(agreed);
+}
+
+void CheckedMachine::OnNewShapes(std::string_view agreed) {
+  agreed_shapes_ = std::make_shared<std::string>(agreed);
+  before_->OnNewShapes(agreed);
+  after_->OnNewShapes(agreed);
 }
 
 Status CheckedMachine::Restore(std::string_view snapshot) {

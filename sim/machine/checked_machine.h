@@ -17,6 +17,7 @@ struct MadeCall {
   CallContext context{};
   std::string payload{};
   std::optional<std::string> reply{};
+  std::shared_ptr<const std::string> agreed_shapes{};
 };
 
 class CheckedMachine final : public SessionStateMachine {
@@ -26,6 +27,7 @@ class CheckedMachine final : public SessionStateMachine {
 
   [[nodiscard]] const ServiceMachine& machine() const { return *after_; }
   [[nodiscard]] const std::vector<MadeCall>& calls() const { return calls_; }
+  [[nodiscard]] const std::string& agreed_shapes() const { return *agreed_shapes_; }
   // Since the last time.
   std::vector<EmittedEvent> TakeEmitted() { return std::exchange(emitted_, {}); }
   // The first one that the check has found broken; empty if there is none.
@@ -45,6 +47,12 @@ class CheckedMachine final : public SessionStateMachine {
   [[nodiscard]] std::string Snapshot() const override { return after_->Snapshot(); }
   Status Restore(std::string_view snapshot) override;
   void TakeEvents(std::vector<EmittedEvent>& events) override;
+  [[nodiscard]] std::string Shapes() const override { return after_->Shapes(); }
+  [[nodiscard]] Status CheckShapes(std::string_view agreed) const override {
+    return after_->CheckShapes(agreed);
+  }
+  void UseShapes(std::string_view agreed) override;
+  void OnNewShapes(std::string_view agreed) override;
 
  private:
   decltype(MachineTest<>::check) check_;
@@ -54,6 +62,7 @@ class CheckedMachine final : public SessionStateMachine {
   std::vector<MadeCall> calls_;
   std::vector<EmittedEvent> emitted_;
   std::string broken_rule_;
+  std::shared_ptr<const std::string> agreed_shapes_ = std::make_shared<std::string>();
 };
 
 // As few of `calls` as break `rule` in a new machine, with the replies that they get there. None if

@@ -69,8 +69,8 @@ class FailingLoad final : public LoadedState {
 // Stands between a node and the user's machine.
 class Databases::Machine final : public ServiceMachine, private DiskState {
  public:
-  Machine(Databases& all, NodeId node)
-      : all_(all), node_(node), real_(all.make_()), database_(*real_->disk_state()) {
+  Machine(Databases& all, NodeId node, std::unique_ptr<ServiceMachine> real)
+      : all_(all), node_(node), real_(std::move(real)), database_(*real_->disk_state()) {
     own().machine = this;
   }
   ~Machine() override { own().machine = nullptr; }
@@ -116,6 +116,12 @@ class Databases::Machine final : public ServiceMachine, private DiskState {
   [[nodiscard]] bool IsRevoked(SessionId id) const override { return real_->IsRevoked(id); }
   [[nodiscard]] bool MayRevoke() const override { return real_->MayRevoke(); }
   [[nodiscard]] std::size_t WeightOf(SessionId id) const override { return real_->WeightOf(id); }
+  [[nodiscard]] std::string Shapes() const override { return real_->Shapes(); }
+  [[nodiscard]] Status CheckShapes(std::string_view agreed) const override {
+    return real_->CheckShapes(agreed);
+  }
+  void UseShapes(std::string_view agreed) override { real_->UseShapes(agreed); }
+  void OnNewShapes(std::string_view agreed) override { real_->OnNewShapes(agreed); }
   void TakeEvents(std::vector<EmittedEvent>& events) override {
     real_->TakeEvents(events);
     if (!events.empty()) Fails(200, MachineMark::kDatabaseFails);
@@ -189,10 +195,8 @@ class Databases::Machine final : public ServiceMachine, private DiskState {
   mutable Status failure_;
 };
 
-Databases::Databases(MakeMachine make, const Swarm& swarm, MachineJudge& plain,
-                     bool compares_states)
-    : make_(std::move(make)),
-      plain_(plain),
+Databases::Databases(const Swarm& swarm, MachineJudge& plain, bool compares_states)
+    : plain_(plain),
       compares_states_(compares_states),
       random_(Chance(swarm.seed).Of(Subject::kWorkload, kDatabaseDraws)),
       checkpoint_commands_(LogUniform(random_, 2, 300)),
@@ -209,13 +213,13 @@ bool Databases::Strikes(NodeId node, std::uint64_t one_in) {
   return has_faults_ && nodes_[node].has_started && random_.Chance(1, one_in);
 }
 
-std::unique_ptr<ServiceMachine> Databases::Start(NodeId node) {
+std::unique_ptr<ServiceMachine> Databases::Start(NodeId node, const MakeMachine& make) {
   OfNode& own = nodes_[node];
   own.has_started = false;
   own.applied = {};
   MayPutBack(node);
-  MayDamage(node);
-  auto machine = std::make_unique<Machine>(*this, node);
+  MayDamage(node, make);
+  auto machine = std::make_unique<Machine>(*this, node, make());
   DiskState& database = machine->database();
   Expect("Open", database.Open(folders_.Named(FolderOf(node))));
   const Result<std::string> note = database.ReadNote();
@@ -238,14 +242,14 @@ bool Databases::CanGoOnFrom(NodeId node, const Committed& old) const {
 
 // Damage that a start does not meet ends the process later, and is replaced at the next start. If
 // the machine does not do that itself, an operator removes the database.
-void Databases::MayDamage(NodeId node) {
+void Databases::MayDamage(NodeId node, const MakeMachine& make) {
   Committed& committed = nodes_[node].committed;
   if (!has_faults_ || committed.note.empty() || !random_.Chance(1, 8) || !CanGoOnFrom(node, {}))
     return;
   const std::string folder = folders_.Named(FolderOf(node));
   std::string whole;
   {
-    const auto machine = make_();
+    const auto machine = make();
     const auto note = CheckedNoteOf(*machine->disk_state(), folder,
                                     [&](const std::string& state) { whole = state; });
     if (!note) Expect("a check of the database", note.error());
@@ -254,7 +258,7 @@ void Databases::MayDamage(NodeId node) {
   folders_.Copy(FolderOf(node), "undamaged");
   folders_.FlipBit(FolderOf(node), random_.Next());
   const auto start = [&] {
-    return CheckedNoteOf(*make_()->disk_state(), folder, [&](const std::string& state) {
+    return CheckedNoteOf(*make()->disk_state(), folder, [&](const std::string& state) {
       PAXOS_CHECK("K4", !compares_states_ || state == whole, node);
     });
   };

@@ -28,14 +28,14 @@ namespace paxos::sim::detail {
 
 class Databases final : public Observer {
  public:
-  // `make` gives machines that are not opened. `plain` must outlive it.
-  Databases(MakeMachine make, const Swarm& swarm, MachineJudge& plain, bool compares_states);
+  // `plain` must outlive it.
+  Databases(const Swarm& swarm, MachineJudge& plain, bool compares_states);
 
   void Attach(Cluster& cluster) { cluster_ = &cluster; }
   // Sets when checkpoints are due.
   void Tune(ReplicaOptions& options) const;
-  // The machine for a process of `node` that starts.
-  std::unique_ptr<ServiceMachine> Start(NodeId node);
+  // The machine for a process of `node` that starts. `make` gives machines that are not opened.
+  std::unique_ptr<ServiceMachine> Start(NodeId node, const MakeMachine& make);
   void Calm() { has_faults_ = false; }
   // Empty, or which node owes a checkpoint.
   [[nodiscard]] std::string WhyNotSettled() const;
@@ -64,13 +64,12 @@ class Databases final : public Observer {
 
   [[nodiscard]] bool CanGoOnFrom(NodeId node, const Committed& old) const;
   void MayPutBack(NodeId node);
-  void MayDamage(NodeId node);
+  void MayDamage(NodeId node, const MakeMachine& make);
   void OnCommitted(NodeId node, std::string note, DiskState& database);
   void CompareState(NodeId node, CommandIndex index, DiskState& database, Mistake mistake);
   [[nodiscard]] bool Strikes(NodeId node, std::uint64_t one_in);
   void CheckLogReaches(NodeId node, Slot slot) const;
 
-  const MakeMachine make_;
   MachineJudge& plain_;
   const bool compares_states_;
   Random random_;

@@ -23,11 +23,11 @@ class GuardedMachine final : public ServiceMachine, private DiskState {
     Use().BeforeCommand(context);
   }
   CallOutcome Apply(const CallContext& context, std::string_view call) override {
-    judge_.CheckContext({context.index, context.log_time, context.levels});
+    judge_.CheckContext({context.index, context.log_time, context.levels, context.time_of_day});
     return Use().Apply(context, call);
   }
   std::vector<LateReply> OnCancel(const CallContext& context, std::uint64_t target) override {
-    judge_.CheckContext({context.index, context.log_time, context.levels});
+    judge_.CheckContext({context.index, context.log_time, context.levels, context.time_of_day});
     return Use().OnCancel(context, target);
   }
   std::vector<LateReply> OnSessionsEnd(const ApplyContext& context,
@@ -59,6 +59,12 @@ class GuardedMachine final : public ServiceMachine, private DiskState {
   [[nodiscard]] bool NeedsUsers(const Levels& levels) const override {
     return Use().NeedsUsers(levels);
   }
+  [[nodiscard]] std::string Shapes() const override { return Use().Shapes(); }
+  [[nodiscard]] Status CheckShapes(std::string_view agreed) const override {
+    return Use().CheckShapes(agreed);
+  }
+  void UseShapes(std::string_view agreed) override { Use().UseShapes(agreed); }
+  void OnNewShapes(std::string_view agreed) override { Use().OnNewShapes(agreed); }
 
   [[nodiscard]] bool StreamsState() const override { return Use().StreamsState(); }
   [[nodiscard]] std::string Snapshot() const override { return Save().Snapshot(); }

@@ -16,14 +16,16 @@ MachineJudge::MachineJudge(const MachineTest<>& test, const SessionTableOptions&
       words_(test),
       machine_(test),
       table_(sessions, machine_),
-      events_(sessions.event_bytes_max) {}
+      events_(sessions.event_bytes_max) {
+  if (test.former.make) new_calls_.emplace(test);
+}
 
 // ---- from the clients -----------------------------------------------------------------------
 
 MachineJudge::Ticket MachineJudge::OnAsked(ClientId client, Exchange::Kind kind,
                                            std::string payload) {
   const Ticket ticket = fates_.size();
-  fates_.emplace_back();
+  fates_.push_back({.may_meet_former = new_calls_ && !IsUpgraded()});
   if (kind == Exchange::Kind::kQuestion) answers_[ticket] = AnswersTo(payload);
   history_->exchanges.push_back({kind, client.value(), std::move(payload), cluster_->now()});
   return ticket;
@@ -46,6 +48,7 @@ void MachineJudge::JudgeAnswer(Ticket question, const std::string& told) {
   answers_.erase(question);
   if (possible.size() > 1) Hit(MachineMark::kQuestionMeetsChange);
   if (possible.contains(told)) return;
+  if (fates_[question].may_meet_former && machine().MeansUnreadable(told)) return;
   const std::string& asked = history_->exchanges[question].asked;
   std::string evidence = EvidenceLine("the question", words_.Of(Payload::kQuestion, asked)) +
                          EvidenceLine("its answer", words_.Of(Payload::kAnswer, told));
@@ -106,7 +109,23 @@ void MachineJudge::OnCallMade(const MadeCall& call) {
   if (fates_[ticket->second].is_given_up) Hit(MachineMark::kEffectAfterGivingUp);
   call.reply ? KeepReply(ticket->second, *call.reply) : Hit(MachineMark::kCallWaits);
   std::erase_if(renewed_, [this](SessionId id) { return machine().IsRevoked(id); });
+  if (new_calls_) JudgeNewCall(call);
   TryDamaged(call);
+}
+
+void MachineJudge::JudgeNewCall(const MadeCall& call) {
+  using enum detail::NewCalls::Fate;
+  const auto fate =
+      new_calls_->FateOf(call.payload, {call.reply}, call.context.levels, machine_.agreed_shapes());
+  PAXOS_CHECK("U3", fate != kRefusedTooLong, Verbatim{"a call is refused after the upgrade"},
+              call.context.index, TextOfCall(call));
+  if (fate == kRefused) Hit(MachineMark::kNewCallRefused);
+  if (fate == kServed) Hit(MachineMark::kNewCallServed);
+}
+
+void MachineJudge::OnContext(NodeId node, const ApplyContext& context) {
+  const std::string wrong = times_of_day_.Judge(context);
+  PAXOS_CHECK("U3", wrong.empty(), Verbatim{wrong}, node);
 }
 
 void MachineJudge::OnOtherCommand(const std::string& command, const Applied& applied) {
@@ -211,6 +230,7 @@ void MachineJudge::TryDamaged(const MadeCall& call) const {
   if (!random.Chance(test_.damaged_percent, 100)) return;
   const std::unique_ptr<ServiceMachine> spare = test_.make();
   if (!spare->Restore(machine_.Snapshot()).ok()) return;  // the audit tells of that
+  spare->UseShapes(machine_.agreed_shapes());
   const auto damage = [&random](const std::string& bytes) {
     return bytes.empty() ? std::string(1, '\xff') : Damaged(bytes, random.Next());
   };
@@ -223,7 +243,7 @@ void MachineJudge::TryDamaged(const MadeCall& call) const {
   try {
     if (test_.draw_question) static_cast<void>(spare->Answer(question));
     evidence = EvidenceLine("Apply gets", QuotedBytes(payload));
-    spare->BeforeCommand({context.index, context.log_time, context.levels});
+    spare->BeforeCommand({context.index, context.log_time, context.levels, context.time_of_day});
     spare->Apply(context, payload);
   } catch (const Violation& failed_check) {
     throw ViolationOf(

@@ -5,6 +5,8 @@
 // told the reply of that one time, and a call that was withdrawn has none. INV-20 the answer to a
 // question is that of a state between its asking and its answer. CHECK the user's own rules.
 // T1 a renewal that a server confirms before it is applied finds its session alive.
+// U3 with two versions, the plain run is that of the new one. So no reply and no answer of either
+// version contradicts what a client was told. See also new_calls.h and time_of_day_judge.h.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +22,8 @@
 #include "sim/machine/checked_machine.h"
 #include "sim/machine/events.h"
 #include "sim/machine/marks.h"
+#include "sim/machine/new_calls.h"
+#include "sim/machine/time_of_day_judge.h"
 #include "sim/machine/words.h"
 #include "sim/world/cluster.h"
 
@@ -49,6 +53,13 @@ class MachineJudge final : public Observer {
   // A server has told a client the result of a command that it has not applied yet.
   void OnToldAhead(CommandIndex index, const SessionResult& result);
 
+  // A node's machine is given this.
+  void OnContext(NodeId node, const ApplyContext& context);
+
+  // With two versions: the plain run has come to the level and the shapes of the new one.
+  [[nodiscard]] bool IsUpgraded() const {
+    return new_calls_->AreDue(levels_, machine_.agreed_shapes());
+  }
   [[nodiscard]] const Invariants& chosen() const { return cluster_->invariants(); }
   [[nodiscard]] const detail::EventJudge& events() const { return events_; }
   // The last command whose reply a client has.
@@ -76,9 +87,11 @@ class MachineJudge final : public Observer {
     std::optional<std::string> reply{};
     bool is_withdrawn = false;
     bool is_given_up = false;
+    bool may_meet_former = false;
   };
 
   void OnCallMade(const MadeCall& call);
+  void JudgeNewCall(const MadeCall& call);
   void OnOtherCommand(const std::string& command, const Applied& applied);
   void JudgeExpiries(const Applied& applied);
   void JudgeRenewalsAhead();
@@ -95,6 +108,8 @@ class MachineJudge final : public Observer {
   CheckedMachine machine_;
   SessionTable table_;
   detail::EventJudge events_;
+  std::optional<detail::NewCalls> new_calls_;
+  detail::TimeOfDayJudge times_of_day_;
   CommandIndex acknowledged_{};
   const Cluster* cluster_ = nullptr;
   CallHistory own_history_;

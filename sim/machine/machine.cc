@@ -19,7 +19,7 @@ const char* WhatTheTestLacks(const MachineTest<>& test) {
     return "a `name` of one word, other than \"both\"";
   if (!test.make) return "`make`, or a class with a default constructor: SimulateMachine<Yours>";
   if (!test.draw_call) return "`draw_call`, which says what clients send";
-  return test.level == 0 ? "a `level` of at least 1" : nullptr;
+  return test.level == 0 || test.former.level == 0 ? "a `level` of at least 1" : nullptr;
 }
 
 // The commands that a failure prints begin with the program, and a shell must read them.

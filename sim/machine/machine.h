@@ -40,6 +40,12 @@ struct CheckedCall {
 // What bytes are, for MachineTest::text_of.
 enum class Payload : std::uint8_t { kCall, kReply, kQuestion, kAnswer };
 
+// The version of a state machine that runs before an upgrade.
+struct FormerVersion {
+  std::function<std::unique_ptr<ServiceMachine>()> make{};
+  std::uint32_t level = 1;  // as MachineTest::level
+};
+
 template <class Machine = ServiceMachine>
 struct MachineTest {
   std::string name = "machine";  // one word; files of cases and histories name it
@@ -71,6 +77,9 @@ struct MachineTest {
   // is compared with the original in this way, which shows a forgotten field even if no reply does.
   // Unset: a typed machine's operator==, if it has one.
   std::function<bool(const Machine&, const Machine&)> same_state{};
+  // If it has a `make`, each run begins with that version on all servers, and upgrades them to this
+  // one amid the faults [U3]. All other members describe the new version.
+  FormerVersion former{};
 };
 
 // The same test for callers that do not know the class.
@@ -82,6 +91,7 @@ MachineTest<> WithoutClass(MachineTest<Machine> test) {
   if constexpr (std::is_default_constructible_v<Machine>)
     plain.make = [] { return std::make_unique<Machine>(); };
   if (test.make) plain.make = std::move(test.make);
+  plain.former = std::move(test.former);
   if (test.check) {
     plain.check = [check = std::move(test.check)](const CheckedCall<>& made) {
       check({made.context, made.call, made.reply, made.outcome,

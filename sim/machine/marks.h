@@ -30,9 +30,13 @@ enum class MachineMark : std::uint8_t {
   kDamagedDatabase,
   kLevelRisesInSlice,
   kRenewedAhead,
+  kNewCallRefused,
+  kNewCallServed,
+  kWentBack,
+  kFormerRefused,
 };
 
-inline constexpr std::array<NamedMark<MachineMark>, 21> kMachineMarks = {{
+inline constexpr std::array<NamedMark<MachineMark>, 25> kMachineMarks = {{
     {MachineMark::kCallRepeated, {"call-repeated", "a call stands in the log twice"}},
     {MachineMark::kCallWaits, {"call-waits", "Apply leaves a call without a reply"}},
     {MachineMark::kLateReply, {"late-reply", "the machine answers a call that has waited"}},
@@ -69,6 +73,12 @@ inline constexpr std::array<NamedMark<MachineMark>, 21> kMachineMarks = {{
      {"level-rises-in-slice", "one slice applies commands of two levels (U1)"}},
     {MachineMark::kRenewedAhead,
      {"renewed-ahead", "a keep-alive is confirmed before its Renew is applied (T1)"}},
+    // ---- only for two versions of a machine
+    {MachineMark::kNewCallRefused,
+     {"new-call-refused", "a call of the new version comes before the upgrade is over (U3)"}},
+    {MachineMark::kNewCallServed, {"new-call-served", "a call of the new version is served"}},
+    {MachineMark::kWentBack, {"went-back", "the former version starts after the new one"}},
+    {MachineMark::kFormerRefused, {"former-refused", "a node goes back too late (U3)"}},
 }};
 static_assert(IsInOrder(kMachineMarks));
 

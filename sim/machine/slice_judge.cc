@@ -74,6 +74,7 @@ void SliceJudge::CheckContext(const ApplyContext& context) const {
               chosen.log_time);
   PAXOS_CHECK("U1", context.levels == chosen.levels, self_, context.index, context.levels,
               chosen.levels);
+  plain_->OnContext(self_, context);
 }
 
 void SliceJudge::OnQuestion(const Levels& levels) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sim/audit/mistakes.h"
+#include "sim/machine/machine_in_sessions.h"
 #include "sim/machine/server.h"
 
 namespace paxos::sim {
@@ -14,63 +15,7 @@ constexpr const char* kIfNoCall =
     "  Calls of more than 128 KiB are always refused, and some seeds refuse those of more than\n"
     "  200 bytes. Let draw_call make smaller calls. If they are small, run more seeds.";
 
-// What a node replicates: a session table with the user's machine in it.
-class MachineInSessions final : public StateMachine {
- public:
-  MachineInSessions(const SessionTableOptions& options, std::unique_ptr<ServiceMachine> inner)
-      : inner_(std::move(inner)), table_(options, *inner_) {
-    inner_->TellMistakesTo([this](const std::string& line) { told_ = line; });
-    if (DiskState* database = inner_->disk_state())
-      database->PointOutMistakesTo([this](const std::string& line) { told_by_database_ = line; });
-  }
-
-  Applied Apply(const ApplyContext& context, std::string_view command) override {
-    Applied applied = table_.Apply(context, command);
-    CheckDatabase();
-    if (!told_by_database_.empty())
-      throw ViolationOf({Mistake::kDatabaseFails, EvidenceLine("it says", told_by_database_)});
-    if (told_.empty()) return applied;
-    throw ViolationOf({Mistake::kToldByMachine, EvidenceLine("it says", told_)});
-  }
-  [[nodiscard]] std::string Answer(std::string_view question) const {
-    DiskState* const database = inner_->disk_state();
-    if (database == nullptr) return inner_->Answer(question);
-    database->BeginQuestion();
-    std::string answer = inner_->Answer(question);
-    Blame("Answer", database->EndQuestion());
-    return answer;
-  }
-  [[nodiscard]] std::string Snapshot() const override {
-    CheckDatabase();
-    Result<std::string> saved = ReadAll([this](const auto& sink) { return table_.SaveTo(sink); });
-    if (saved) return *std::move(saved);
-    throw ViolationOf({Mistake::kSavingFails, EvidenceLine("it says", saved.error().message())});
-  }
-  Status Restore(std::string_view snapshot) override { return table_.Restore(snapshot); }
-  [[nodiscard]] std::unique_ptr<StateMachine> MakeEmpty() const override {
-    return table_.MakeEmpty();
-  }
-  void Swap(StateMachine& other) override { table_.Swap(other); }
-
-  static const ServiceMachine& Inside(const StateMachine& machine) {
-    return *dynamic_cast<const MachineInSessions&>(machine).inner_;
-  }
-
- private:
-  static void Blame(const char* function, const Status& status) {
-    if (status.ok()) return;
-    throw ViolationOf({Mistake::kDatabaseFails, EvidenceLine(function, status.ToString())});
-  }
-  void CheckDatabase() const {
-    if (const DiskState* database = inner_->disk_state()) Blame("failure", database->failure());
-  }
-
-  std::unique_ptr<ServiceMachine> inner_;
-  SessionTable table_;
-  std::string told_;
-  std::string told_by_database_;
-};
-
+using detail::MachineInSessions;
 using PayloadSource = std::function<std::string(Random&)>;
 
 // The same source, whose exceptions are violations that name it.
@@ -131,6 +76,9 @@ detail::Slicing DrawSlicing(Random& random) {
 MachineTest<> Prepared(MachineTest<> test) {
   test.level = std::max(test.level, test.make()->UnderstoodLevel());
   test.make = detail::Opening(std::move(test.make));
+  if (!test.former.make) return test;
+  test.former.level = std::max(test.former.level, test.former.make()->UnderstoodLevel());
+  test.former.make = detail::Opening(std::move(test.former.make));
   return test;
 }
 
@@ -138,16 +86,22 @@ MachineTest<> Prepared(MachineTest<> test) {
 
 MachineWorkload::MachineWorkload(MachineTest<> test, const Swarm& swarm)
     : test_(Prepared(test)),
+      unopened_(std::move(test)),
       client_count_(Chance(swarm.seed).Of(Subject::kWorkload, 1).Between(2, 6)),
       load_(DrawMachineLoad(swarm, client_count_)),
       server_(MachineServerOptions(swarm)),
       judge_(test_, server_.sessions),
       drawing_(test_),
       is_slow_(swarm.classes.Has(FaultClass::kSlowMachine)) {
-  if (test.make()->disk_state() != nullptr)
-    databases_.emplace(std::move(test.make), swarm, judge_, test_.compares_snapshots);
+  const bool is_on_disk = unopened_.make()->disk_state() != nullptr;
+  if (is_on_disk) databases_.emplace(swarm, judge_, HasEqualSnapshots());
   test_.draw_call = Blamed("draw_call", test_.draw_call);
   test_.draw_question = Blamed("draw_question", test_.draw_question);
+  if (!HasTwoVersions()) return;
+  if ((unopened_.former.make()->disk_state() != nullptr) != is_on_disk)
+    throw Violation{"UPGRADE", "SimulateMachine needs both versions on disk, or neither", {}};
+  trial_.emplace(test_, server_.sessions, swarm.seed);
+  upgrader_.emplace(judge_);
 }
 
 std::unique_ptr<Program> MachineWorkload::Start(const Seams& seams) {
@@ -160,11 +114,20 @@ std::unique_ptr<Program> MachineWorkload::Start(const Seams& seams) {
     slicing.question_ballast = random.Below(5) << 20;
     slicing.reads_per_turn = LogUniform(random, 1, 16);
   }
+  const detail::MakeMachine& make = seams.is_former ? unopened_.former.make : unopened_.make;
   auto server = std::make_unique<MachineServer>(
-      seams, server_, databases_ ? databases_->Start(seams.options.self) : test_.make(), drawing_,
+      seams, server_, databases_ ? databases_->Start(seams.options.self, make) : make(), drawing_,
       slicing);
-  if (!test_.compares_snapshots && !databases_) server->HideState();
+  if (!HasEqualSnapshots() && !databases_) server->HideState();
   return server;
+}
+
+std::optional<std::uint32_t> MachineWorkload::FormerLevelOn(NodeId node) const {
+  return upgrader_->HasFormer(node) ? std::optional(test_.former.level) : std::nullopt;
+}
+
+void MachineWorkload::OnEnd(NodeId node, const Status& why) {
+  if (upgrader_ && why.code() == ErrorCode::kForeign) upgrader_->OnRefused(node, why);
 }
 
 AuditedMachine MachineWorkload::audited() const {
@@ -204,6 +167,11 @@ void MachineWorkload::Begin(Cluster& cluster) {
     databases_->Attach(cluster);
     cluster.AddObserver(*databases_);
   }
+  if (upgrader_) {
+    trial_->Begin(cluster.invariants().log());
+    cluster.AddObserver(*trial_);
+    upgrader_->Begin(cluster);
+  }
   const MachineClient::Shared shared{test_, load_, judge_, drawing_};
   for (std::uint64_t i = 1; i <= client_count_; ++i)
     AddClient(cluster, clients_.emplace_back(cluster, ClientId{i}, shared));
@@ -213,10 +181,11 @@ void MachineWorkload::Begin(Cluster& cluster) {
 
 void MachineWorkload::OnHeal() {
   if (databases_) databases_->Calm();
-  for (MachineClient& client : clients_) {
-    client.Calm();
-    client.WindDown();
-  }
+  for (MachineClient& client : clients_) client.Calm();
+  const auto wind_down = [this] {
+    for (MachineClient& client : clients_) client.WindDown();
+  };
+  upgrader_ ? upgrader_->Finish(wind_down) : wind_down();
 }
 
 // A client takes four steps, and may find a dead node or a deaf one first at each. Then the
@@ -226,6 +195,8 @@ Duration MachineWorkload::SettleTime() const {
 }
 
 std::string MachineWorkload::WhyNotSettled() const {
+  if (upgrader_ && !upgrader_->is_done())
+    return "all members run the new version, but the log does not get its level and shapes [U3]";
   for (const MachineClient& client : clients_) {
     const std::string why = client.WhyNotDone();
     if (!why.empty()) return "client " + std::to_string(client.id().value()) + " " + why;

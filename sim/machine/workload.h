@@ -14,6 +14,8 @@
 #include "sim/clients/workload_with_clients.h"
 #include "sim/machine/client.h"
 #include "sim/machine/databases.h"
+#include "sim/machine/upgrader.h"
+#include "sim/machine/version_trial.h"
 #include "sim/tools/workloads.h"
 
 namespace paxos::sim {
@@ -30,9 +32,15 @@ class MachineWorkload final : public WorkloadWithClients {
   [[nodiscard]] bool TakesHigherLevel() const override { return false; }
   [[nodiscard]] bool IsOnDisk() const override { return databases_.has_value(); }
   [[nodiscard]] bool BearsSlices() const override { return true; }
-  [[nodiscard]] bool HasEqualSnapshots() const override { return test_.compares_snapshots; }
+  // Two versions need not save one state alike.
+  [[nodiscard]] bool HasEqualSnapshots() const override {
+    return test_.compares_snapshots && !HasTwoVersions();
+  }
+  [[nodiscard]] bool HasTwoVersions() const override { return test_.former.make != nullptr; }
+  [[nodiscard]] std::optional<std::uint32_t> FormerLevelOn(NodeId node) const override;
   [[nodiscard]] AuditedMachine audited() const override;
   void Begin(Cluster& cluster) override;
+  void OnEnd(NodeId node, const Status& why) override;
   void OnHeal() override;
   [[nodiscard]] Duration SettleTime() const override;
   [[nodiscard]] std::string WhyNotSettled() const override;
@@ -51,11 +59,14 @@ class MachineWorkload final : public WorkloadWithClients {
   [[nodiscard]] Duration AnswerTimeout() const override { return load_.client.answer_timeout; }
 
   MachineTest<> test_;
+  MachineTest<> unopened_;  // for the nodes, whose databases have folders of their own
   std::size_t client_count_;
   MachineLoad load_;
   SessionServerOptions server_;
   MachineJudge judge_;
   std::optional<detail::Databases> databases_;
+  std::optional<detail::VersionTrial> trial_;
+  std::optional<detail::Upgrader> upgrader_;
   MachineDrawing drawing_;
   std::deque<MachineClient> clients_;
   bool is_slow_;

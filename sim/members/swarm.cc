@@ -1,6 +1,7 @@
 #include "sim/members/swarm.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/faults/program_versions.h"
 #include "sim/faults/read_leases.h"
@@ -25,9 +26,19 @@ void MakeRoomForChanges(Random& random, std::vector<Fault>& faults) {
   });
 }
 
+// [U3] Upgrades need streams, which bear less loss, and a change of version is a crash.
+void FitToTwoVersions(Swarm& swarm) {
+  swarm.has_two_versions = swarm.network.programs_differ = true;
+  swarm.classes.Add(FaultClass::kUpgrade);
+  swarm.classes.Add(FaultClass::kCrash);
+  if (std::exchange(swarm.network.style, LinkStyle::kStreams) != LinkStyle::kStreams)
+    swarm.network.link.loss /= 30;
+}
+
 }  // namespace
 
 Swarm FittedTo(const Workload& workload, Swarm swarm) {
+  if (workload.HasTwoVersions()) FitToTwoVersions(swarm);
   const ReadLeaseUse leases = workload.UsesReadLeases();
   if (leases == ReadLeaseUse::kNever ||
       (leases == ReadLeaseUse::kWithGoodClocks && MayReadStale(swarm)))

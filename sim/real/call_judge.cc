@@ -7,6 +7,7 @@
 #include "net/service/epoch.h"
 #include "paxos/disk_state.h"
 #include "sim/machine/checked_machine.h"
+#include "sim/machine/new_calls.h"
 #include "sim/machine/words.h"
 #include "sim/real/os/memory.h"
 
@@ -26,6 +27,26 @@ bool AreSame(const CallOutcome& one, const CallOutcome& other) {
 
 void CallJudge::Fail(std::string_view tag, const std::string& what) const {
   world_.Fail(tag, world_.InGroup(group_) + what);
+}
+
+void CallJudge::FailOrNote(std::string_view tag, const std::string& what) const {
+  if (world_.has_two_versions && std::ranges::any_of(world_.servers, &Server::has_run_new))
+    return world_.NoteDifference(world_.InGroup(group_) + what);
+  Fail(tag, what);
+}
+
+// Null for the operator's processes.
+const Server* CallJudge::CallingServer() const {
+  const os::Machine* machine = os::kernel().scheduler.running().process->machine;
+  const auto server = std::ranges::find(world_.servers, machine, &Server::machine);
+  return server == world_.servers.end() ? nullptr : &*server;
+}
+
+std::string CallJudge::NameOfCopy() const {
+  const Server* server = CallingServer();
+  if (server == nullptr || !world_.has_two_versions) return Caller();
+  const bool is_new = server->runs == detail::ProgramVersion::kNew;
+  return Caller() + (is_new ? " (new version)" : " (former version)");
 }
 
 std::string CallJudge::TextOf(const Request& request) const {
@@ -61,7 +82,7 @@ CallJudge::Id CallJudge::OnSent(Payload what, std::string_view bytes) {
 bool CallJudge::OnReply(Id id, const Result<std::string>& reply) {
   const os::InKernel in_kernel;
   Request& call = requests_.at(id);
-  if (call.sent < excused_until_) return reply.has_value();
+  if (call.sent < excused_until_ || world_.violation) return reply.has_value();
   const bool is_applied = call.first != CommandIndex{};
   if (!reply) {
     call.is_refused = !reply.error().MayHaveTakenEffect();
@@ -72,7 +93,8 @@ bool CallJudge::OnReply(Id id, const Result<std::string>& reply) {
     return has_waited || reply.error().code() == ErrorCode::kInvalidArgument;
   }
   if (!is_applied) Fail("LOST", TextOf(call) + " is acknowledged, but no server has applied it");
-  if (call.told != *reply)
+  call.heard = *reply;
+  if (call.told != *reply && world_.difference.empty())
     Fail("DIFFERS", "to " + TextOf(call) + " the machine has replied " +
                         TextOf(CallOutcome{call.told}) + ", but " + Caller() + " is told " +
                         TextOf(CallOutcome{*reply}));
@@ -88,7 +110,7 @@ bool CallJudge::OnAnswer(Id id, const Result<std::string>& answer) {
   const os::InKernel in_kernel;
   if (!answer) return answer.error().code() == ErrorCode::kInvalidArgument;
   Request& question = requests_.at(id);
-  if (question.sent < excused_until_) return true;
+  if (question.sent < excused_until_ || world_.violation) return true;
   question.answered = World::now();
   question.told = *answer;
   question.last = log_.empty() ? CommandIndex{} : log_.rbegin()->first;
@@ -104,6 +126,7 @@ void CallJudge::OnLost(CommandIndex saved) {
   excused_until_ = World::now() + seconds{1};
   restored_from_.push_back(saved);
   log_.erase(log_.upper_bound(saved), log_.end());
+  times_of_day_.ForgetAfter(saved);
   waiting_.clear();
   acknowledged_ = std::min(acknowledged_, saved);
   for (Request& each : requests_)
@@ -122,6 +145,8 @@ bool CallJudge::IsBeyondBackup(CommandIndex index) const {
 void CallJudge::OnInput(const ApplyContext& command, std::size_t number, const Input& input) {
   const os::InKernel in_kernel;
   if (IsBeyondBackup(command.index)) return;
+  if (const std::string wrong = times_of_day_.Judge(command); !wrong.empty())
+    Fail("U3", "on " + Caller() + ", " + wrong);
   LoggedCommand& logged = log_[command.index];
   const bool is_last = command.index == log_.rbegin()->first;
   if (number == logged.steps.size() && is_last) {
@@ -139,9 +164,9 @@ void CallJudge::OnOutput(CommandIndex index, std::size_t number, const CallOutco
   const os::InKernel in_kernel;
   if (world_.violation || IsBeyondBackup(index)) return;
   Step& step = log_.at(index).steps.at(number);
-  if (step.output) return CheckSame(index, step, Caller(), outcome);
+  if (step.output) return CheckSame(index, step, NameOfCopy(), outcome);
   step.output = outcome;
-  step.server = Caller();
+  step.server = NameOfCopy();
   OnFirstOutput(index, step);
 }
 
@@ -152,14 +177,27 @@ void CallJudge::OnThrown(CommandIndex index, std::size_t number, const std::stri
                      Caller() + " throws " + exception);
 }
 
+void CallJudge::OnOwnShapes(const Levels& levels, std::uint32_t understood) {
+  std::optional<Time>& upgraded_at = world_.groups[group_].upgraded_at;
+  const Server* server = CallingServer();
+  if (!upgraded_at && server != nullptr && server->runs == detail::ProgramVersion::kNew &&
+      levels.machine >= std::max(test_.level, understood))
+    upgraded_at = World::now();
+}
+
 void CallJudge::CheckSame(CommandIndex index, const Step& step, const std::string& who,
                           const CallOutcome& outcome) const {
   if (!step.output || AreSame(*step.output, outcome)) return;
-  Fail("DIFFERS",
-       fmt::format("to {}, {} replies {}, but {} had replied {}. The machine is not deterministic, "
-                   "or its snapshot or database has lost something. SimulateMachine may name the "
-                   "cause",
-                   TextOf(index, step), who, TextOf(outcome), step.server, TextOf(*step.output)));
+  const char* const advice =
+      world_.has_two_versions
+          ? "Calls of the former version must keep their replies until the level rises"
+          : "The machine is not deterministic, or its snapshot or database has lost something";
+  FailOrNote(
+      "DIFFERS",
+      fmt::format("to {}, {} replies {}, but {} had replied {}. {}. SimulateMachine may name "
+                  "the cause",
+                  TextOf(index, step), who, TextOf(outcome), step.server, TextOf(*step.output),
+                  advice));
 }
 
 void CallJudge::OnFirstOutput(CommandIndex index, const Step& step) {
@@ -195,38 +233,111 @@ void CallJudge::OnApplied(Request& call, CommandIndex index) {
 
 // ---- the end ------------------------------------------------------------------------------------
 
-void CallJudge::Replay(const std::function<std::unique_ptr<ServiceMachine>()>& make) const {
-  std::vector<const Request*> open;
+std::vector<const CallJudge::Request*> CallJudge::AnsweredQuestions() const {
+  std::vector<const Request*> questions;
   for (const Request& each : requests_)
-    if (each.what == Payload::kQuestion && each.answered) open.push_back(&each);
-  MachineTest<> test = test_;
-  test.make = make;
+    if (each.what == Payload::kQuestion && each.answered) questions.push_back(&each);
+  return questions;
+}
+
+void CallJudge::Replay(const MachineTest<>& test) const {
+  std::vector<const Request*> open = AnsweredQuestions();
   CheckedMachine checked(test);
+  std::optional<detail::NewCalls> new_calls;
+  if (test.former.make) new_calls.emplace(test);
   // A question changes nothing, but a database must be told of it.
-  const auto state = [&]() -> ServiceMachine& {
-    return const_cast<ServiceMachine&>(checked.machine());
+  const auto ask_due = [&](CommandIndex index, const Levels& levels) {
+    const std::string stale =
+        AskDue(open, const_cast<ServiceMachine&>(checked.machine()), index, levels);
+    if (!stale.empty()) FailOrNote("STALE", stale);
   };
-  AskDue(open, state(), {}, {});
+  ask_due({}, {});
   for (const auto& [index, command] : log_) {
     for (const Step& step : command.steps) {
-      CheckSame(index, step, "a machine that has run through the whole log",
-                step.input.give(checked));
+      const CallOutcome outcome = step.input.give(checked);
+      CheckSame(index, step, "a machine that has run through the whole log", outcome);
+      if (world_.violation || !world_.difference.empty()) return;
       if (!checked.broken_rule().empty())
         return Fail("CHECK", TextOf(index, step) + " breaks the rule: " + checked.broken_rule());
+      if (!new_calls || !step.input.request) continue;
+      using enum detail::NewCalls::Fate;
+      const auto fate = new_calls->FateOf(requests_.at(*step.input.request).bytes, outcome,
+                                          command.levels, checked.agreed_shapes());
+      if (fate == kRefusedTooLong)
+        Fail("U3", TextOf(index, step) + " is refused after the upgrade");
+      if (fate == kRefused) world_.Hit(RealMark::kNewCallRefused);
+      if (fate == kServed) world_.Hit(RealMark::kNewCallServed);
     }
     std::vector<EmittedEvent> unread;
     checked.TakeEvents(unread);
-    AskDue(open, state(), index, command.levels);
-    if (world_.violation) return;
+    ask_due(index, command.levels);
   }
+}
+
+// The latest upgrade first. No later one helps with what the former version has got wrong.
+Status CallJudge::FindContradiction(const MachineTest<>& test) const {
+  CommandIndex last_of_former = log_.empty() ? CommandIndex{} : log_.rbegin()->first;
+  Contradiction latest;
+  while (const std::optional<Contradiction> found = UpgradeAfter(last_of_former, test)) {
+    if (found->at >= latest.at) latest = *found;
+    if (last_of_former == CommandIndex{}) {
+      return {ErrorCode::kForeign,
+              "Whenever the upgrade is taken to have happened, it contradicts "
+              "what a client was told. At best, " +
+                  latest.what};
+    }
+    const auto next = log_.lower_bound(std::min(last_of_former, found->at));
+    last_of_former = next == log_.begin() ? CommandIndex{} : std::prev(next)->first;
+  }
+  return Status::Ok();
+}
+
+std::optional<CallJudge::Contradiction> CallJudge::UpgradeAfter(CommandIndex last_of_former,
+                                                                const MachineTest<>& test) const {
+  std::vector<const Request*> open = AnsweredQuestions();
+  std::unique_ptr<ServiceMachine> machine = test.former.make();
+  std::map<std::pair<SessionId, std::uint64_t>, const Request*> calls;
+  std::string agreed;
+  bool is_upgraded = false;
+  std::string wrong = AskDue(open, *machine, {}, {});
+  const auto compare = [&](const Request* call, const std::string& reply) {
+    if (call != nullptr && call->heard && call->heard != reply)
+      wrong = TextOf(*call) + " got " + TextOf({call->heard}) + " in place of " + TextOf({reply});
+  };
+  for (const auto& [index, command] : log_) {
+    if (index > last_of_former && !std::exchange(is_upgraded, true)) {
+      const std::unique_ptr<ServiceMachine> former = std::exchange(machine, test.make());
+      if (!machine->CheckShapes(agreed).ok() || !machine->Restore(former->Snapshot()).ok())
+        return Contradiction{index, "the new version refuses the state of the former one"};
+      machine->UseShapes(agreed);
+    }
+    for (const Step& step : command.steps) {
+      agreed = step.input.shapes.value_or(agreed);
+      if (step.input.shapes && !machine->CheckShapes(agreed).ok())
+        return Contradiction{index, "a version refuses the shapes in the log"};
+      if (step.input.request) calls[*step.input.call] = &requests_.at(*step.input.request);
+      const CallOutcome outcome = step.input.give(*machine);
+      if (step.input.request && outcome.reply) compare(calls[*step.input.call], *outcome.reply);
+      for (const LateReply& late : outcome.late)
+        compare(calls[{late.session, late.seq}], late.payload);
+    }
+    if (wrong.empty()) wrong = AskDue(open, *machine, index, command.levels);
+    if (!wrong.empty()) return Contradiction{index, wrong};
+  }
+  return std::nullopt;
 }
 
 // [U1] A server's log may be at a higher level than its state. A question may fail in a state in
 // which no server was asked it.
 bool CallJudge::MayAnswer(ServiceMachine& machine, Levels levels, const Request& question) const {
+  // A server that does not know a question says so, which contradicts nothing.
+  const Time upgraded_at = world_.groups[group_].upgraded_at.value_or(kEndOfTime);
+  if (world_.has_two_versions && question.sent < upgraded_at &&
+      machine.MeansUnreadable(*question.told))
+    return true;
   DiskState* const database = machine.disk_state();
-  for (const auto highest = std::max(test_.level, levels.machine); levels.machine <= highest;
-       ++levels.machine) {
+  for (const auto highest = std::max({test_.level, machine.UnderstoodLevel(), levels.machine});
+       levels.machine <= highest; ++levels.machine) {
     bool is_told = false;
     if (database != nullptr) database->BeginQuestion();
     try {
@@ -241,26 +352,26 @@ bool CallJudge::MayAnswer(ServiceMachine& machine, Levels levels, const Request&
 
 // Each question is placed at the first state that explains it, which leaves the most room for later
 // questions. `open` is in the order of sending.
-void CallJudge::AskDue(std::vector<const Request*>& open, ServiceMachine& machine,
-                       CommandIndex index, const Levels& levels) const {
+std::string CallJudge::AskDue(std::vector<const Request*>& open, ServiceMachine& machine,
+                              CommandIndex index, const Levels& levels) const {
   Time first_open_answer = kEndOfTime;
   for (auto at = open.begin(); at != open.end();) {
     const Request& question = **at;
-    if (question.first > index || question.sent > first_open_answer) return;
+    if (question.first > index || question.sent > first_open_answer) break;
     if (MayAnswer(machine, levels, question)) {
       at = open.erase(at);
       continue;
     }
     if (question.last <= index)
-      return Fail(
-          "STALE",
-          fmt::format("{} got the answer {}. No state from index {} to {} gives that, or "
-                      "earlier questions have seen a later state",
-                      TextOf(question), MachineWords(test_).Of(Payload::kAnswer, *question.told),
-                      question.first.value(), question.last.value()));
+      return fmt::format(
+          "{} got the answer {}. No state from index {} to {} gives that, or "
+          "earlier questions have seen a later state",
+          TextOf(question), MachineWords(test_).Of(Payload::kAnswer, *question.told),
+          question.first.value(), question.last.value());
     first_open_answer = std::min(first_open_answer, *question.answered);
     ++at;
   }
+  return "";
 }
 
 }  // namespace paxos::sim::real

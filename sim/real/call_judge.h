@@ -10,6 +10,10 @@
 //             older than one that an earlier question has seen.
 //   CHECK     MachineTest::check finds a rule broken.
 //   THROWS    The machine throws at a command.
+//   U3        The time of day falls or differs, or a new call is refused after the upgrade.
+//
+// With two versions of the machine, copies that reply differently end no run. That is noted in the
+// world, and FindContradiction says at the end whether the servers have let it reach a client.
 //
 // A call is applied after it was sent and before it is acknowledged, and the log only grows. So the
 // order of the log is an order in time, and these rules make the history linearizable.
@@ -25,6 +29,7 @@
 #include <vector>
 
 #include "sim/machine/machine.h"
+#include "sim/machine/time_of_day_judge.h"
 #include "sim/real/world.h"
 
 namespace paxos::sim::real {
@@ -36,6 +41,7 @@ struct Input {
   // Of Apply and OnCancel: the call that they are about.
   std::optional<std::pair<SessionId, std::uint64_t>> call{};
   std::optional<std::uint64_t> request{};  // of Apply: what OnSent has returned
+  std::optional<std::string> shapes{};     // of OnNewShapes
 };
 
 // It is in the shared heap. Its functions enter Mode::kKernel themselves.
@@ -56,14 +62,20 @@ class CallJudge {
   void OnInput(const ApplyContext& command, std::size_t number, const Input& input);
   void OnOutput(CommandIndex index, std::size_t number, const CallOutcome& outcome);
   void OnThrown(CommandIndex index, std::size_t number, const std::string& exception);
+  // The copy, which understands that level, goes on to a command with its own shapes in force.
+  void OnOwnShapes(const Levels& levels, std::uint32_t understood);
 
   // The group is lost, and will be restored with the state after command `saved`. What came later,
   // or is under way, is forgotten. The old group's copies are no longer watched beyond `saved`, so
   // a call that they acknowledge from here on is LOST.
   void OnLost(CommandIndex saved);
 
-  // At the end: gives the whole log to a new machine from `make`, and asks it each question.
-  void Replay(const std::function<std::unique_ptr<ServiceMachine>()>& make) const;
+  // ---- at the end. The machines of `test` are ready for use.
+  // Gives the whole log to a new machine, and asks it each question.
+  void Replay(const MachineTest<>& test) const;
+  // [U3] Ok if one machine explains all that clients were told: it has the former version up to
+  // some command, and goes on from that state with the new one.
+  [[nodiscard]] Status FindContradiction(const MachineTest<>& test) const;
 
  private:
   struct Request {
@@ -77,6 +89,7 @@ class CallJudge {
     CommandIndex first{};
     CommandIndex last{};
     bool is_refused = false;
+    std::optional<std::string> heard{};  // by the client of a call
   };
   struct Step {
     Input input{};
@@ -86,6 +99,11 @@ class CallJudge {
   struct LoggedCommand {
     Levels levels{};
     std::vector<Step> steps{};
+  };
+
+  struct Contradiction {
+    CommandIndex at{};
+    std::string what{};
   };
 
   [[nodiscard]] bool IsBeyondBackup(CommandIndex index) const;
@@ -99,8 +117,16 @@ class CallJudge {
                  const CallOutcome& outcome) const;
   [[nodiscard]] bool MayAnswer(ServiceMachine& machine, Levels levels,
                                const Request& question) const;
-  void AskDue(std::vector<const Request*>& open, ServiceMachine& machine, CommandIndex index,
-              const Levels& levels) const;
+  [[nodiscard]] std::vector<const Request*> AnsweredQuestions() const;
+  // Empty, or which question no state explains.
+  [[nodiscard]] std::string AskDue(std::vector<const Request*>& open, ServiceMachine& machine,
+                                   CommandIndex index, const Levels& levels) const;
+  [[nodiscard]] std::optional<Contradiction> UpgradeAfter(CommandIndex last_of_former,
+                                                          const MachineTest<>& test) const;
+  // As Fail, unless an upgrade may be the cause.
+  void FailOrNote(std::string_view tag, const std::string& what) const;
+  [[nodiscard]] const Server* CallingServer() const;
+  [[nodiscard]] std::string NameOfCopy() const;
 
   World& world_;
   const std::size_t group_;
@@ -108,6 +134,7 @@ class CallJudge {
   std::deque<Request> requests_;
   std::map<CommandIndex, LoggedCommand> log_;
   std::map<std::pair<SessionId, std::uint64_t>, Id> waiting_;  // calls, by session and seq
+  detail::TimeOfDayJudge times_of_day_;
   std::vector<CommandIndex> restored_from_;
   Time excused_until_{};         // requests sent before this may have reached a group that is lost
   CommandIndex acknowledged_{};  // the highest index of a call whose client was told

@@ -77,6 +77,8 @@ class Deployment {
   virtual Status Verify() const = 0;
   // Judges what the clients were told, once all else has ended.
   virtual void Judge() const = 0;
+  // For two versions that differ. Ok unless what clients were told contradicts itself [U3].
+  virtual Status FindContradiction() const { return Status::Ok(); }
 };
 
 }  // namespace paxos::sim::real

@@ -27,7 +27,9 @@ Director::Director(World& world, Deployment& deployment)
       supervisor_(world, deployment),
       operator_(world, supervisor_),
       injector_(world, supervisor_),
-      availability_(world) {}
+      availability_(world) {
+  if (world.has_two_versions) upgrades_.emplace(world, supervisor_, injector_);
+}
 
 void Director::Run() {
   operator_.Add({"prepare", [this] { return deployment_.Prepare(); }});
@@ -43,8 +45,11 @@ void Director::Run() {
   World::Say("the faults end");
   injector_.EndAll();
   world_.have_faults_ended = true;
+  if (upgrades_) upgrades_->Finish();
   Recover();
+  if (upgrades_) AwaitUpgrade();
   Close();
+  if (!world_.difference.empty()) JudgeDifference();
 }
 
 void Director::Step() {
@@ -56,6 +61,7 @@ void Director::Step() {
   if (scheduler.turns() - turns > kTurnsInAStepMax)
     world_.Fail("BUSY", "threads wake each other without a rest");
   injector_.Tend();
+  if (upgrades_) upgrades_->Tend();
   availability_.Check();
 }
 
@@ -89,6 +95,7 @@ void Director::RunFaults() {
     }
     if (availability_.IsOverdue()) continue;
     injector_.Advance(World::now() - before);
+    if (upgrades_) upgrades_->Advance();
     for (; !world_.violation && next != plan.faults.end() && next->at <= injector_.now(); ++next)
       Begin(*next);
     // So that the last blocks have votes that no anchor or peer has noted yet.
@@ -202,6 +209,15 @@ void Director::BringOldHostsBack() {
 
 // ---- the end ------------------------------------------------------------------------------------
 
+// [U3] Then clients have some time for the new calls.
+void Director::AwaitUpgrade() {
+  const auto is_upgraded = [](const Group& each) {
+    return each.upgraded_at && each.called_at > *each.upgraded_at + seconds{1};
+  };
+  Await([&] { return std::ranges::all_of(world_.groups, is_upgraded); },
+        [] { return "all servers run the new version, but a log lacks its level or shapes"; });
+}
+
 void Director::Close() {
   const Time healed = World::now();
   const auto has_served = [healed](const Group& each) { return each.called_at > healed; };
@@ -237,6 +253,26 @@ void Director::Close() {
                  }});
   // A machine that sleeps in its calls makes this take any time.
   while (!world_.violation && !operator_.IsIdle()) Step();
+}
+
+// [U3] The versions do not fit together, so the run fails in any case. It remains to be said
+// whether the servers have kept the difference from their clients.
+void Director::JudgeDifference() {
+  std::string what = "the two versions cannot share a cluster: " + world_.difference;
+  if (world_.violation && world_.violation->what.find(world_.difference) == std::string::npos)
+    what += "\n  Then [" + world_.violation->tag + "] " + world_.violation->what;
+  world_.Fail("UPGRADE", what);
+  for (Server& server : world_.servers) supervisor_.Kill(server);
+  for (ClientUnit& client : world_.clients) supervisor_.Kill(client);
+  const os::Process& judge =
+      os::kernel().processes.Start(os::kernel().AddMachine("judge"), "judge",
+                                   [this] { return ExitCodeOf(deployment_.FindContradiction()); });
+  while (!judge.status) os::kernel().scheduler.Block(World::now() + kStep);
+  world_.violation->tag = judge.status == 0 ? "UPGRADE" : "U3";
+  world_.violation->what =
+      what + "\n  " +
+      (judge.status == 0 ? "No client was told anything that contradicts another"
+                         : judge.last_line);
 }
 
 }  // namespace paxos::sim::real

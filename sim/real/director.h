@@ -3,10 +3,12 @@
 //   1. The servers start, and the operator founds their groups.
 //   2. Clients call all the time, while the plan's faults begin and end.
 //   3. The faults end. The operator finishes, and every voter must get ready (tag STUCK).
+//      With two versions of the machine, all servers are upgraded by now.
 //   4. The clients end, the servers compare their states and stop, and the history is judged.
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -15,6 +17,7 @@
 #include "sim/real/injector.h"
 #include "sim/real/operator.h"
 #include "sim/real/supervisor.h"
+#include "sim/real/upgrades.h"
 
 namespace paxos::sim::real {
 
@@ -33,7 +36,9 @@ class Director {
   void Damage(const Fault& fault);
   void Recover();
   void BringOldHostsBack();
+  void AwaitUpgrade();
   void Close();
+  void JudgeDifference();
 
   // Lets the world run for a moment.
   void Step();
@@ -47,6 +52,7 @@ class Director {
   Operator operator_;
   Injector injector_;
   Availability availability_;
+  std::optional<Upgrades> upgrades_;
   std::vector<Fault> faults_begun_;
   bool has_prepared_ = false;
 };

@@ -109,11 +109,12 @@ service::HostOptions Hosts::OptionsOf(const Server& server) const {
           .loop_threads = random.Between(1, 3),
           .has_journal = switches_journal_ ? random.Chance(1, 2) : has_journal_,
           .make_machine =
-              [this](const std::string& group) {
-                return group == kSpareGroup ? MakeUnwatchedMachine()
-                                            : MakeMachine(std::stoul(group.substr(1)));
+              [this, &server](const std::string& group) {
+                return group == kSpareGroup ? MakeUnwatchedMachine(server)
+                                            : MakeMachine(server, std::stoul(group.substr(1)));
               },
-          .options_of = [this](const std::string& /*group*/) { return DrawServiceOptions(); },
+          .options_of =
+              [this, &server](const std::string& /*group*/) { return DrawServiceOptions(server); },
           .reactors = random.Between(1, 3)};
 }
 
@@ -149,6 +150,7 @@ std::vector<Command> Hosts::ShrinkAndGrow(std::size_t number, const std::string&
   Group& group = world_.groups[number];
   const std::string name = NameOf(number);
   const auto remove = [=, this, &group](AdminClient& admin) {
+    world_.voters_min = 2;
     group.shrunk_since = group.shrunk_since.value_or(World::now());
     const Result<std::string> removed = admin.Remove(name, host);
     if (removed) world_.Hit(RealMark::kGroupShrunk);

@@ -144,8 +144,15 @@ void Injector::Begin(const Fault& fault) {
 
 // ---- processes ----------------------------------------------------------------------------------
 
-void Injector::Crash(Server& server, const Fault& fault) {
-  const std::uint64_t how = fault.Pick(1, 8);
+void Injector::Restart(Server& server, const detail::VersionChange& change) {
+  const Fault fault{.choice = static_cast<std::uint64_t>(change.down_for.count()),
+                    .lasts = change.down_for};
+  Crash(server, fault, change.is_clean_stop ? 0 : 1 + fault.Pick(1, 7));
+}
+
+void Injector::Crash(Server& server, const Fault& fault) { Crash(server, fault, fault.Pick(1, 8)); }
+
+void Injector::Crash(Server& server, const Fault& fault, std::uint64_t how) {
   const bool is_frozen = server.process != nullptr && server.process->is_frozen;
   if (how == 0 && !is_frozen) {
     Tell(server, "is stopped", fault.lasts);

@@ -20,6 +20,8 @@ class Injector {
   void Advance(Duration span);
   // Nothing happens for the classes that are the director's own.
   void Begin(const Fault& fault);
+  // Stops or crashes a server for a change of its version.
+  void Restart(Server& server, const detail::VersionChange& change);
   // Crashes the servers that were stopped amid a call for that, and follows the leaders.
   void Tend();
   void EndAll();
@@ -34,6 +36,8 @@ class Injector {
   void TroubleDisk(Server& server, Duration span, std::function<void()> end);
 
   void Crash(Server& server, const Fault& fault);
+  // `how`: 0 stops it, 1 to 3 kill it, and 4 to 7 cut its power.
+  void Crash(Server& server, const Fault& fault, std::uint64_t how);
   void CrashAtDiskCall(Server& server, const Fault& fault);
   void CrashTwice(Server& server, Fault fault);
   void CrashWhenItBlocks(Server& server, const Fault& fault);

@@ -31,6 +31,7 @@ MachineDeployment::MachineDeployment(World& world, MachineTest<> test, std::size
     : world_(world),
       has_tls_(world.plan.chance.Of(Subject::kSwarm, 100).Chance(1, 12)),
       test_(std::move(test)) {
+  world.has_two_versions = test_.former.make != nullptr;
   for (std::size_t i = 0; i < groups; ++i) judges_.emplace_back(world, i, test_);
 }
 
@@ -44,16 +45,23 @@ Random MachineDeployment::DrawsOfProcess(std::uint64_t stream) const {
   return world_.plan.chance.Of(Subject::kClient, static_cast<std::uint64_t>(::getpid()), stream);
 }
 
-std::unique_ptr<ServiceMachine> MachineDeployment::MakeMachine(std::size_t group) const {
-  return Observed(test_.make(), judges_.at(group));
+std::unique_ptr<ServiceMachine> MachineDeployment::MakeMachine(const Server& server,
+                                                               std::size_t group) const {
+  return Observed(MakeUnwatchedMachine(server), judges_.at(group));
+}
+
+std::unique_ptr<ServiceMachine> MachineDeployment::MakeUnwatchedMachine(
+    const Server& server) const {
+  return server.runs == detail::ProgramVersion::kNew ? test_.make() : test_.former.make();
 }
 
 // Sizes are small, so that a short run fills them.
-service::ServiceOptions MachineDeployment::DrawServiceOptions() const {
+service::ServiceOptions MachineDeployment::DrawServiceOptions(const Server& server) const {
   const FaultClasses& classes = world_.plan.classes;
   Random random = world_.plan.chance.Of(Subject::kSwarm, 101);
   service::ServiceOptions options;
-  options.machine_level = test_.level;
+  options.machine_level =
+      server.runs == detail::ProgramVersion::kNew ? test_.level : test_.former.level;
   options.has_standby_thread = random.Chance(3, 4);
   options.storage.free_bytes_min = 1 << 20;
   options.storage.write_buffer_bytes = LogUniform(random, 64 << 10, 1 << 20);
@@ -89,7 +97,7 @@ void MachineDeployment::OnVerdicts(Server& server,
     if (!is_wrong && (!has_failed || server.is_damaged || server.is_stopping)) continue;
     if (has_failed && MayEndFor(server, verdict.reason))
       world_.Hit(RealMark::kEndedByDisk);
-    else
+    else if (is_wrong || !WentBackTooLate(world_, server, verdict.reason))
       world_.Fail("ENDED", "no fault explains why the replica of " + group + " on " +
                                server.name() + " is " + Describe(verdict));
   }
@@ -152,9 +160,23 @@ void MachineDeployment::KeepAsking(std::size_t client,
   }
 }
 
+MachineTest<> MachineDeployment::OpenedTest() const {
+  MachineTest<> test = test_;
+  test.make = detail::Opening(test.make);
+  if (test.former.make) test.former.make = detail::Opening(test.former.make);
+  return test;
+}
+
 void MachineDeployment::Judge() const {
-  const detail::MakeMachine make = detail::Opening(test_.make);
-  for (const CallJudge& judge : judges_) judge.Replay(make);
+  const MachineTest<> test = OpenedTest();
+  for (const CallJudge& judge : judges_) judge.Replay(test);
+}
+
+Status MachineDeployment::FindContradiction() const {
+  const MachineTest<> test = OpenedTest();
+  for (const CallJudge& judge : judges_)
+    if (Status found = judge.FindContradiction(test); !found.ok()) return found;
+  return Status::Ok();
 }
 
 // ---- the operator -------------------------------------------------------------------------------

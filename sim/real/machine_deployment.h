@@ -35,6 +35,7 @@ class MachineDeployment : public Deployment {
   Result<Visit> VisitServer(const Server& server) const final;
   Status Verify() const final;
   void Judge() const final;
+  Status FindContradiction() const final;
 
  protected:
   MachineDeployment(World& world, MachineTest<> test, std::size_t groups);
@@ -44,13 +45,12 @@ class MachineDeployment : public Deployment {
   [[nodiscard]] virtual std::string HolderOf(const Server& server) const { return server.name(); }
   // Empty without TLS.
   [[nodiscard]] std::string FolderOfCertificate(const std::string& holder) const;
-  [[nodiscard]] std::unique_ptr<ServiceMachine> MakeMachine(std::size_t group) const;
+  [[nodiscard]] std::unique_ptr<ServiceMachine> MakeMachine(const Server& server,
+                                                            std::size_t group) const;
   // For a group that no client calls.
-  [[nodiscard]] std::unique_ptr<ServiceMachine> MakeUnwatchedMachine() const {
-    return test_.make();
-  }
+  [[nodiscard]] std::unique_ptr<ServiceMachine> MakeUnwatchedMachine(const Server& server) const;
   [[nodiscard]] CallJudge& JudgeOf(std::size_t group) const { return judges_.at(group); }
-  [[nodiscard]] service::ServiceOptions DrawServiceOptions() const;
+  [[nodiscard]] service::ServiceOptions DrawServiceOptions(const Server& server) const;
   [[nodiscard]] virtual service::ClientOptions OptionsOfUser(const std::string& user) const;
   using AdminWork = std::function<Status(service::AdminClient&)>;
   Status AsAdmin(const AdminWork& work) const;
@@ -70,6 +70,8 @@ class MachineDeployment : public Deployment {
   const bool has_tls_;
 
  private:
+  // With machines that are ready for use.
+  [[nodiscard]] MachineTest<> OpenedTest() const;
   std::string Draw(bool is_question, Random& random) const;
   Status VerifyGroup(std::size_t group) const;
   Status BackUp(std::size_t group) const;

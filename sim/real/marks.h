@@ -30,9 +30,13 @@ enum class RealMark : std::uint8_t {
   kTwoCommands,
   kFleetRestored,
   kOldHostsBack,
+  kNewCallRefused,
+  kNewCallServed,
+  kWentBack,
+  kFormerRefused,
 };
 
-inline constexpr std::array<NamedMark<RealMark>, 21> kRealMarks = {{
+inline constexpr std::array<NamedMark<RealMark>, 25> kRealMarks = {{
     {RealMark::kTornWrite, {"torn-write", "a power loss tore a write"}},
     {RealMark::kCrashAtDiskCall, {"crash-at-disk-call", "a server crashed between two disk calls"}},
     {RealMark::kCrashAtStart, {"crash-at-start", "a server crashed amid its first messages"}},
@@ -54,6 +58,10 @@ inline constexpr std::array<NamedMark<RealMark>, 21> kRealMarks = {{
     {RealMark::kTwoCommands, {"two-commands", "two operators ran commands at once"}},
     {RealMark::kFleetRestored, {"fleet-restored", "all hosts lost their disks, and were restored"}},
     {RealMark::kOldHostsBack, {"old-hosts-back", "hosts came back with groups that were replaced"}},
+    {RealMark::kNewCallRefused, {"new-call-refused", "a new call came before the upgrade's end"}},
+    {RealMark::kNewCallServed, {"new-call-served", "a call of the new version was served"}},
+    {RealMark::kWentBack, {"went-back", "a server got ready with the former version again"}},
+    {RealMark::kFormerRefused, {"former-refused", "a server went back too late"}},
 }};
 static_assert(IsInOrder(kRealMarks));
 

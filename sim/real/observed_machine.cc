@@ -22,6 +22,7 @@ class ObservedMachine final : public ServiceMachine {
   void BeforeCommand(const ApplyContext& context) override {
     command_ = context;
     inputs_ = 0;
+    if (shapes_are_own_) judge_.OnOwnShapes(context.levels, real_->UnderstoodLevel());
     Give(Function::kBefore, static_cast<std::uint64_t>(context.log_time.time_since_epoch().count()),
          [context](SessionStateMachine& to) {
            to.BeforeCommand(context);
@@ -71,8 +72,26 @@ class ObservedMachine final : public ServiceMachine {
                 })
         .late;
   }
+  void OnNewShapes(std::string_view agreed) override {
+    shapes_are_own_ = agreed == real_->Shapes();
+    Give(
+        Function::kShapes, HashOf(agreed),
+        [shapes = std::string(agreed)](SessionStateMachine& to) {
+          to.OnNewShapes(shapes);
+          return CallOutcome{};
+        },
+        {}, {}, std::string(agreed));
+  }
 
   // ---- the rest is passed on
+  [[nodiscard]] std::string Shapes() const override { return real_->Shapes(); }
+  [[nodiscard]] Status CheckShapes(std::string_view agreed) const override {
+    return real_->CheckShapes(agreed);
+  }
+  void UseShapes(std::string_view agreed) override {
+    shapes_are_own_ = agreed == real_->Shapes();
+    real_->UseShapes(agreed);
+  }
   [[nodiscard]] std::string Answer(std::string_view question) const override {
     return real_->Answer(question);
   }
@@ -111,7 +130,7 @@ class ObservedMachine final : public ServiceMachine {
   [[nodiscard]] DiskState* disk_state() override { return real_->disk_state(); }
 
  private:
-  enum class Function : std::uint8_t { kBefore, kApply, kCancel, kEnd, kExpire, kTick };
+  enum class Function : std::uint8_t { kBefore, kApply, kCancel, kEnd, kExpire, kTick, kShapes };
 
   // The server stops then, and drops the reply [K3].
   [[nodiscard]] bool HasFailed() const {
@@ -120,10 +139,12 @@ class ObservedMachine final : public ServiceMachine {
   }
 
   CallOutcome Give(Function function, std::uint64_t arguments, const decltype(Input::give)& give,
-                   decltype(Input::call) call = {}, std::optional<CallJudge::Id> request = {}) {
+                   decltype(Input::call) call = {}, std::optional<CallJudge::Id> request = {},
+                   decltype(Input::shapes) shapes = {}) {
     const std::size_t number = inputs_++;
     judge_.OnInput(command_, number,
-                   {Mix(arguments, static_cast<std::uint64_t>(function)), give, call, request});
+                   {Mix(arguments, static_cast<std::uint64_t>(function)), give, call, request,
+                    std::move(shapes)});
     try {
       CallOutcome outcome = give(*real_);
       if (!HasFailed()) judge_.OnOutput(command_.index, number, outcome);
@@ -136,6 +157,7 @@ class ObservedMachine final : public ServiceMachine {
 
   const std::unique_ptr<ServiceMachine> real_;
   CallJudge& judge_;
+  bool shapes_are_own_ = real_->Shapes().empty();
   ApplyContext command_;
   std::size_t inputs_ = 0;  // of that command
 };

@@ -77,7 +77,7 @@ class Services final : public MachineDeployment {
   }
 
   [[nodiscard]] service::ServiceOptions OptionsOf(const Server& server) const {
-    service::ServiceOptions options = DrawServiceOptions();
+    service::ServiceOptions options = DrawServiceOptions(server);
     options.directory = "data";
     options.stops_at_signals = true;
     options.tls = FolderOfCertificate(HolderOf(server));
@@ -86,7 +86,7 @@ class Services final : public MachineDeployment {
     options.client_listen = "0.0.0.0:7201";
     options.log = LogToTrace;
     options.forks_for_snapshots = world_.plan.chance.Of(Subject::kSwarm, 102).Chance(1, 4) &&
-                                  MakeMachine(0)->disk_state() == nullptr;
+                                  MakeMachine(server, 0)->disk_state() == nullptr;
     return options;
   }
 
@@ -96,7 +96,7 @@ class Services final : public MachineDeployment {
       if (Status issued = Issue(Holder::kJoiner, HolderOf(server)); !issued.ok()) return issued;
       return Service::Join(options,
                            {server.Description(), world_.Endpoints(), server.name(), NameOf(0)},
-                           MakeMachine(0));
+                           MakeMachine(server, 0));
     }
     if (server.disk == Server::Disk::kFirst) {
       service::Founding founding{NameOf(0), server.name()};
@@ -104,7 +104,7 @@ class Services final : public MachineDeployment {
       Status made = Service::Init(options, founding);
       if (!made.ok() && made.reason() != ErrorReason::kExists) return made;
     }
-    return Service::Start(options, MakeMachine(0));
+    return Service::Start(options, MakeMachine(server, 0));
   }
 };
 

@@ -39,6 +39,21 @@ bool MayEndFor(const Server& server, std::string_view reason) {
          (says("write batch") && std::ranges::any_of(std::array{EIO, ENOSPC, EMFILE}, is_quoted));
 }
 
+bool WentBackTooLate(World& world, Server& server, std::string_view reason) {
+  if (!world.has_two_versions) return false;
+  const bool is_former = server.runs == detail::ProgramVersion::kFormer;
+  if (is_former && world.MayRefuseFormer()) {
+    world.Hit(RealMark::kFormerRefused);
+    server.was_refused = server.installed == detail::ProgramVersion::kFormer;
+    return true;
+  }
+  if (server.has_run_new) {
+    world.NoteDifference(server.name() + " does not serve with the " +
+                         (is_former ? "former" : "new") + " version: " + std::string(reason));
+  }
+  return false;
+}
+
 bool CheckNoCrash(World& world, const os::Process& process) {
   const int code = WIFEXITED(*process.status) ? WEXITSTATUS(*process.status) : -1;
   const bool has_crashed =
@@ -86,7 +101,9 @@ void Supervisor::Tend() {
       OnEnded(server, *std::exchange(server.process, nullptr));
     if (std::exchange(server.wants_new_disk, false)) ReplaceDisk(server);
     if (!IsDue(server)) continue;
-    server.is_stopping = server.is_ready = false;
+    server.is_stopping = server.is_ready = server.was_refused = false;
+    server.runs = server.installed;
+    server.has_run_new = server.has_run_new || server.runs == detail::ProgramVersion::kNew;
     server.may_end = server.had_disk_trouble = server.disk_troubles > 0;
     Start(server, [this, &server] { return deployment_.Serve(server); });
   }
@@ -126,7 +143,7 @@ void Supervisor::OnEnded(Server& server, const os::Process& process) {
       ReplaceDisk(server);
   } else if (MayEndFor(server, process.last_line)) {
     world_.Hit(RealMark::kEndedByDisk);
-  } else {
+  } else if (!WentBackTooLate(world_, server, process.last_line)) {
     world_.Fail("ENDED", "although its disk is whole, " + WordsOnEnd(process));
   }
 }

@@ -38,6 +38,9 @@ class Supervisor {
 int ExitCodeOf(const Status& status);
 // Whether a fault of its disk explains that a replica of this server ends for this reason.
 bool MayEndFor(const Server& server, std::string_view reason);
+// [U3] Whether a replica of this server may end since it runs the former version. The operator then
+// upgrades it again. Any other end after an upgrade is noted as a difference of the versions.
+bool WentBackTooLate(World& world, Server& server, std::string_view reason);
 // Fails the run, unless the process has ended by itself and not for a bug.
 bool CheckNoCrash(World& world, const os::Process& process);
 

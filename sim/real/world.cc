@@ -1,5 +1,7 @@
 #include "sim/real/world.h"
 
+#include <utility>
+
 #include "sim/real/os/memory.h"
 
 namespace paxos::sim::real {
@@ -28,6 +30,18 @@ void World::Fail(std::string_view tag, std::string_view what) {
   violation = {std::string(tag), os::kernel().trace.WithoutFolder(what), now()};
   Say("FAILED: " + violation->what);
   os::kernel().scheduler.Wake(os::kernel().processes.director());
+}
+
+void World::NoteDifference(std::string_view what) {
+  const os::InKernel in_kernel;
+  if (violation || !difference.empty()) return;
+  difference = os::kernel().trace.WithoutFolder(what);
+  Say("the versions differ: " + difference);
+}
+
+bool World::MayRefuseFormer() const {
+  return std::cmp_greater_equal(std::ranges::count(servers, true, &Server::has_run_new),
+                                voters_min);
 }
 
 std::string World::InGroup(std::size_t group) const {

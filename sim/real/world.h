@@ -13,6 +13,7 @@
 
 #include "sim/judges/marks.h"
 #include "sim/judges/violation.h"
+#include "sim/machine/rollout.h"
 #include "sim/real/marks.h"
 #include "sim/real/os/kernel.h"
 #include "sim/real/plan.h"
@@ -58,6 +59,12 @@ struct Server : Unit {
   Disk disk = Disk::kFirst;
   int new_disks = 0;
 
+  // ---- which version of the machine its next process runs, and its present or last one
+  detail::ProgramVersion installed = detail::ProgramVersion::kNew;
+  detail::ProgramVersion runs = detail::ProgramVersion::kNew;
+  bool has_run_new = false;
+  bool was_refused = false;  // for its former version
+
   // "10.0.0.1:7101" and "10.0.0.1:7201".
   [[nodiscard]] std::string PeerAddress() const;
   [[nodiscard]] std::string ClientAddress() const;
@@ -82,6 +89,8 @@ struct ClientUnit : Unit {
 struct Group {
   // When the newest call that was acknowledged had been sent.
   Time called_at{};
+  // When it came to the level and the shapes of the new version.
+  std::optional<Time> upgraded_at{};
   // Since when the operator may have left it with two voters.
   std::optional<Time> shrunk_since{};
   // ---- at its last backup
@@ -107,6 +116,11 @@ struct World {
   static void Say(std::string_view text);
   // Ends the run, unless another violation has.
   void Fail(std::string_view tag, std::string_view what);
+  // In a run with two versions: notes how they differ, if that is not known yet. The run goes on,
+  // to see whether the servers refuse the difference or serve it.
+  void NoteDifference(std::string_view what);
+  // [U3] All voters of a group may have run the new version, so it may be too late to go back.
+  [[nodiscard]] bool MayRefuseFormer() const;
   void Hit(RealMark mark) { marks.Hit(static_cast<std::size_t>(mark)); }
   // "in group 1, " to begin a message, or nothing if there is only one.
   [[nodiscard]] std::string InGroup(std::size_t group) const;
@@ -121,6 +135,9 @@ struct World {
   Server* last_leader = nullptr;  // that has begun to lead some group
   int hidings = 0;  // faults that keep the clients from some servers, but not from all
   const Server* only_reached = nullptr;  // if such a fault leaves them no other
+  bool has_two_versions = false;
+  std::size_t voters_min = 3;  // that a group has had
+  std::string difference;      // between the versions
   bool is_founded = false;
   bool is_in_disaster = false;  // from the loss of whole groups until all is ready again
   bool is_rush = false;         // all clients are busy

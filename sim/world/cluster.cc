@@ -70,6 +70,7 @@ Cluster::Cluster(const Swarm& swarm, Workload& workload, Trace& trace)
   if (swarm_.classes.Has(FaultClass::kUpgrade)) observers_.push_back(&raise_judge_);
   if (swarm_.classes.Has(FaultClass::kRollback)) observers_.push_back(&recovery_judge_);
   if (swarm_.has_timeouts) observers_.push_back(&raise_delay_judge_);
+  if (!swarm_.has_two_versions) saves_newest_forms_.emplace(paxos::detail::SavePurpose{});
   if (swarm_.strikes) strikes_.Restrict(*swarm_.strikes);
   const HostWorld world{queue_,   chance_, swarm_,    trace_, network_,
                         sockets_, *this,   workload_, *this};

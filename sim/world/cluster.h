@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -206,8 +207,9 @@ class Cluster final : private NetworkEvents,
   std::unique_ptr<detail::Healing> healing_;
   std::unique_ptr<detail::Aim> aim_;
   std::unique_ptr<detail::Pinger> pinger_;  // null in a run without pings
-  // Judges compare the nodes' snapshots with their own, whatever level the log has.
-  paxos::detail::SavingFor saves_newest_forms_{paxos::detail::SavePurpose{}};
+  // Judges compare the nodes' snapshots with their own, whatever level the log has. But a former
+  // version must be able to read what the new one saves [U3].
+  std::optional<paxos::detail::SavingFor> saves_newest_forms_;
 };
 
 }  // namespace paxos::sim

@@ -54,9 +54,9 @@ NodeId Healing::WhoIsDamaged() const {
 }
 
 // A random quorum of those that can be one; if there is none, everybody. So too if any of them may
-// have the only copy of something, or is in doubt.
+// have the only copy of something, or is in doubt, and if all are to get a new version [U3].
 std::vector<NodeId> Healing::PickSurvivors() const {
-  if (disks_.IsAnyDamaged()) return disks_.Fit();
+  if (disks_.IsAnyDamaged() || cluster_.swarm().has_two_versions) return disks_.Fit();
   if (disks_.IsAnyInDoubt()) return PickSurvivorsOfDoubt();
   if (cluster_.HasChanges()) return PickSurvivorsOfChanges();
   std::vector<NodeId> nodes = disks_.Fit();

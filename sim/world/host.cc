@@ -71,12 +71,12 @@ void Host::Start() {
   options_.life = Mix(options_.seed, lives_);
   ChooseProgram();
   world_.observer.OnStart(id_, disk_.image());
-  program_ = world_.workload.Start(
-      Seams{options_, disk_, outputs_, outputs_, [this](SocketId to, std::string bytes) {
-              world_.sockets.SendToClient(to, std::move(bytes));
-            }});
+  program_ = world_.workload.Start(Seams{
+      options_, disk_, outputs_, outputs_,
+      [this](SocketId to, std::string bytes) { world_.sockets.SendToClient(to, std::move(bytes)); },
+      runs_former_});
   const Status fit = OpenAndGreet();
-  if (fit.code() == ErrorCode::kForeign) return StartNewest();
+  if (fit.code() == ErrorCode::kForeign) return StartNewest(fit);
   if (!fit.ok()) return Abstain(fit);
   if (world_.swarm.classes.Has(FaultClass::kSlowMachine)) {
     slow_machine_.emplace(world_.swarm, world_.queue,
@@ -98,6 +98,7 @@ Status Host::OpenAndGreet() {
   const bool is_understood =
       !HasUpgrades(world_.swarm) || options_.levels.Cover(levels_on(disk_.image()));
   PAXOS_CHECK("U1", !opened.ok() || is_understood, id_, options_.levels);
+  if (world_.swarm.has_two_versions && opened.code() == ErrorCode::kForeign) return opened;
   // [K2] Its database is not rolled back with the log.
   const bool may_be_ahead = world_.workload.IsOnDisk() && disk_.IsRolledBack();
   if (may_be_ahead && opened.code() == ErrorCode::kDamaged) return opened;
@@ -111,6 +112,11 @@ void Host::ChooseProgram() {
   const bool heals = disk_.Heals() && !disk_.IsSound();  // which older programs do not
   const bool is_newest = !HasUpgrades(world_.swarm) || is_calm_ || needs_newest_ || heals;
   options_.levels = is_newest ? Newest() : DrawProgram(world_.chance, id_, lives_, Newest());
+  if (world_.swarm.has_two_versions) {
+    const auto former = is_calm_ ? std::nullopt : world_.workload.FormerLevelOn(id_);
+    runs_former_ = former.has_value();
+    options_.levels = {Newest().core, former.value_or(Newest().machine)};
+  }
   if (options_.has_joined) options_.levels.core = Newest().core;  // no older program can join
   if (world_.swarm.classes.Has(FaultClass::kReadLeases))
     options_.read_lease = DrawReadLease(world_.chance, options_, id_, lives_);
@@ -121,13 +127,15 @@ Levels Host::Newest() const {
   std::uint32_t core = kNewestProgram.core;
   if (world_.workload.ChangesMembers()) core = NewestCore(world_.swarm.classes);
   if (!world_.workload.KeepsSnapshots()) core = 1;
+  if (world_.swarm.has_two_versions) core = kCoreLevel;
   const bool is_raised = HasUpgrades(world_.swarm) && world_.workload.TakesHigherLevel();
   const std::uint32_t least = is_raised ? kNewestProgram.machine : 1;
   return {.core = core, .machine = std::max(least, world_.workload.MachineLevel())};
 }
 
 // The directory is too new for the program that was chosen.
-void Host::StartNewest() {
+void Host::StartNewest(const Status& why) {
+  if (world_.swarm.has_two_versions) world_.workload.OnEnd(id_, why);
   Note(EventKind::kStop, Number{});
   Stop();
   LetGoOfAll();

@@ -124,7 +124,7 @@ class Host final : private StorageEvents {
   [[nodiscard]] std::uint64_t lives() const { return lives_; }
   // What the program that runs understands [U1].
   [[nodiscard]] const Levels& levels() const { return options_.levels; }
-  [[nodiscard]] bool RunsNewest() const { return options_.levels == Newest(); }
+  [[nodiscard]] bool RunsNewest() const { return options_.levels == Newest() && !runs_former_; }
   [[nodiscard]] Levels announced_levels() const { return options_.announced_levels(); }
   // What this life of the process heard `peer` say about its disk, in so many words (N1).
   [[nodiscard]] PersistSeq HeardDurable(NodeId peer) const;
@@ -156,7 +156,7 @@ class Host final : private StorageEvents {
   [[nodiscard]] Status OpenAndGreet();
   void ChooseProgram();
   [[nodiscard]] Levels Newest() const;
-  void StartNewest();
+  void StartNewest(const Status& why);
   void Abstain(const Status& why);
   void ArmTimer();
   void ArmTimerAnew();
@@ -191,6 +191,7 @@ class Host final : private StorageEvents {
   bool is_retired_ = false;
   bool has_abstained_ = false;
   bool is_calm_ = false;
+  bool runs_former_ = false;   // of a workload's two versions
   bool needs_newest_ = false;  // program: an older one was refused by the disk
   std::vector<std::function<void(Program&)>> held_;  // inputs that came during a pause
   bool turn_ends_soon_ = false;
