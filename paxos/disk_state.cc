@@ -1,6 +1,12 @@
 #include "paxos/disk_state.h"
 
+#include "paxos/state_machine.h"
+
 namespace paxos {
+
+void DiskState::EnterCommand(const ApplyContext& context) {
+  OnNextCommand(context.log_time, context.levels.machine);
+}
 
 std::string SnapshotOf(DiskState& state) {
   const Status committed = state.Commit();

@@ -35,6 +35,8 @@ class LoadedState {
   virtual Status Commit(std::string_view note) = 0;
 };
 
+struct ApplyContext;
+
 class DiskState {
  public:
   virtual ~DiskState() = default;
@@ -78,9 +80,22 @@ class DiskState {
   // if it is idle, at first after a second and then less often.
   [[nodiscard]] virtual bool WantsCheckpoint() const { return false; }
 
-  // At least once before each command, with the machine level in force.
+  // A migration. Typed and DiskMachine run it once for each machine level from 2 on, in order, in
+  // the open transaction and before the first command of that level. They keep the level in the
+  // note and in snapshots.
+  virtual void OnNewLevel(std::uint32_t /*level*/) {}
+
+  // At least once before each command. It calls OnNextCommand.
+  virtual void EnterCommand(const ApplyContext& context);
   virtual void OnNextCommand(LogTime /*log_time*/, std::uint32_t /*level*/) {}
+  // After the Apply of a typed machine. An error says that the database has undone the call, as it
+  // does on all servers. The call's events and replies are then dropped, and its client gets an
+  // error.
+  virtual Status EndCall() { return Status::Ok(); }
+  // After each command.
+  virtual void LeaveCommand() {}
   // Its tables are those of this machine level. While the log's is higher, the leader sends a tick.
+  // A database that overrides this keeps the level itself, and calls OnNewLevel in OnNextCommand.
   [[nodiscard]] virtual std::uint32_t MigratedLevel() const { return UINT32_MAX; }
   // As ServiceMachine::TellMistakesTo.
   virtual void PointOutMistakesTo(const std::function<void(const std::string&)>& /*tell*/) {}

@@ -2,10 +2,9 @@
 // and use Run and Select in Apply and Answer; docs/embed/disk.md has an example. It is all in
 // headers, so link your program to SQLite 3.37 or newer.
 //
-// Statements must be deterministic: no random(), and an ORDER BY wherever order shows. Outside
-// questions, 'now' is the log's time, which begins in 1970. Do not BEGIN, COMMIT or ROLLBACK, also
-// not at a conflict; savepoints work. Keep nothing in other members that the database does not
-// have, since it is replaced under you when the server loads a snapshot.
+// Write an ORDER BY wherever order shows. A statement that could differ between servers, such as
+// random(), or that would end the transaction which many calls share, ends the server instead.
+// Savepoints work, and 'now' is the time of day that the leader has put into the log.
 //
 // Its directory holds `state-N.db` in WAL mode, where the highest N that has a checkpoint counts.
 // Each page has a checksum [K4]. The table quorate_note is the library's own. Other programs may
@@ -13,6 +12,7 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -25,9 +25,14 @@
 #include <vector>
 
 #include "paxos/disk_state.h"
+#include "paxos/state_machine.h"
 #include "storage/sqlite/database.h"
 #include "storage/sqlite/dump_loader.h"
 #include "storage/sqlite/files.h"
+#include "storage/sqlite/first_state.h"
+#include "storage/sqlite/member_watch.h"
+#include "storage/sqlite/program_statements.h"
+#include "storage/sqlite/sql_clock.h"
 
 namespace paxos::storage {
 
@@ -41,10 +46,12 @@ class SqliteState : public DiskState {
 
   // Runs one statement, whose `?` stand for `values`: integers, enums, ids, log times, doubles,
   // strings, SqliteBlobs, vectors of bytes, and optionals of these. `sql` is compiled once and
-  // kept, so it should be a literal. False: it is refused, or the database has failed.
+  // kept, so it should be a literal. The result converts to false if the statement is refused, or
+  // the database has failed. A typed call that ignores a refusal is undone, and its client gets an
+  // error.
   template <class... Values>
-  bool Run(std::string_view sql, const Values&... values) {
-    return database_->connection().Run(sql, values...);
+  SqlOutcome Run(std::string_view sql, const Values&... values) {
+    return statements_.Run(sql, values...);
   }
 
   // The rows of a statement, as tuples of these types, or as values if there is one column. There
@@ -52,7 +59,7 @@ class SqliteState : public DiskState {
   // reply. A wrong statement in a question only gives that question an error.
   template <class... Columns, class... Values>
   auto Select(std::string_view sql, const Values&... values) const {
-    return database_->connection().Select<Columns...>(sql, values...);
+    return statements_.Select<Columns...>(sql, values...);
   }
   // The first row only, if there is one.
   template <class... Columns, class... Values>
@@ -64,23 +71,37 @@ class SqliteState : public DiskState {
   // Why the last statement was refused, or empty: its values break a constraint, or are no JSON, or
   // the like. It has then changed nothing. The words differ between versions of SQLite, so keep
   // them out of replies and the state.
-  [[nodiscard]] const std::string& refusal() const { return database_->connection().refusal(); }
+  [[nodiscard]] const std::string& refusal() const { return statements_.ReadRefusal(); }
 
   // Gives so many free pages back to the file system, soon after the next checkpoint. Rows keep
   // their ids. Call it wherever the state may change.
   void ShrinkDatabase(std::uint32_t pages_max) { database_->Shrink(pages_max); }
 
-  // Override it to change tables. It runs once for each machine level from 2 on, in order, before
-  // the first command of that level. It must do nothing for levels that the cluster has had without
-  // it. Foreign keys are checked at its end, so a table can be rebuilt, and a refused statement
-  // counts as a wrong one. Examine tries it on a server's data.
-  virtual void OnNewLevel(std::uint32_t /*level*/) {}
+  // Override it to change tables. Foreign keys are checked at its end, so a table can be rebuilt,
+  // and a refused statement counts as a wrong one. Examine tries it on a server's data.
+  void OnNewLevel(std::uint32_t /*level*/) override {}
+
+  // Only in OnNewLevel. In a database that release 0.6 or older has filled, 'now' counts from 1970.
+  // This makes it the time of day, and returns what to add to times that were computed from 'now'.
+  // That is zero if 'now' was the time of day already.
+  std::chrono::seconds UseTimeOfDay() {
+    detail::SqliteConnection& connection = database_->connection();
+    const auto ahead = connection.is_in_migration() ? clock_.UseTimeOfDay() : std::nullopt;
+    if (!ahead)
+      connection.FailAsWrong("UseTimeOfDay", "call it in OnNewLevel, for a level that is new");
+    return ahead.value_or(std::chrono::seconds{});
+  }
+
+  // Typed calls it, unless the class says `static constexpr bool kHasScratchMembers = true`.
+  template <class Derived>
+  void WatchMembersOf(const Derived& derived) {
+    members_.Watch(derived, *this);
+  }
 
   // ---- DiskState
   Status Open(const std::string& directory) override {
     directory_ = directory;
-    if (const char* why = detail::WhyForbidden(setup_.schema))
-      return Status(ErrorCode::kInvalidArgument, why).Annotate("the schema");
+    if (Status valid = setup_.Validate(); !valid.ok()) return valid;
     if (detail::NamesTimeZone(setup_.schema)) PointOut(detail::kZonesDiffer);
     Result<detail::FoundDatabases> found = detail::FindDatabases(directory_);
     if (!found) return found.error();
@@ -111,6 +132,7 @@ class SqliteState : public DiskState {
   }
   // A node commits only a database that it has accepted.
   Status Commit() override {
+    SqliteState::LeaveCommand();
     Status committed = database_->Commit();
     if (!committed.ok()) return committed;
     for (const std::uint64_t generation : std::exchange(former_, {}))
@@ -139,12 +161,31 @@ class SqliteState : public DiskState {
     return OpenGeneration(generation_ + 1);
   }
 
+  void EnterCommand(const ApplyContext& context) override {
+    const bool has_terms = context.levels.core >= kTermsLevel || context.time_of_day;
+    members_.Remember();
+    statements_.EnterCommand(has_terms ? Statements::Rules::kTerms : Statements::Rules::kOld);
+    clock_.EnterCommand(context.log_time, context.time_of_day);
+    // After a migration, a new database could not be told from a used one.
+    const bool migrates = has_terms && level_ < context.levels.machine;
+    if (!clock_.is_chosen() && (context.time_of_day || migrates)) ChooseClock();
+    OnNextCommand(context.log_time, context.levels.machine);
+  }
   void OnNextCommand(LogTime log_time, std::uint32_t level) override {
-    log_time_ = log_time;
+    clock_.SetLogTime(log_time);
     while (level_ < level && failure().ok()) {
-      database_->Migrate([this] { OnNewLevel(level_ + 1); });
+      database_->Migrate([this] { statements_.Migrate([this] { OnNewLevel(level_ + 1); }); });
       WriteOwnRow(database_->connection(), detail::OwnRow::kLevel, ++level_);
     }
+  }
+  Status EndCall() override {
+    members_.Compare(database_->connection());
+    return statements_.EndCall();
+  }
+  void LeaveCommand() override {
+    members_.Compare(database_->connection());
+    statements_.LeaveCommand();
+    clock_.LeaveCommand();
   }
 
   [[nodiscard]] std::uint32_t MigratedLevel() const override { return level_; }
@@ -167,6 +208,8 @@ class SqliteState : public DiskState {
   [[nodiscard]] std::uint32_t FirstStateDigest() const override { return setup_.Digest(); }
 
  private:
+  using Statements = detail::ProgramStatements;
+
   struct Loaded final : LoadedState {
     Loaded(std::string file, detail::SqliteSetup given)
         : path(std::move(file)), setup(std::move(given)) {}
@@ -243,16 +286,23 @@ class SqliteState : public DiskState {
   Status BeginToUse() {
     detail::SqliteConnection& connection = database_->connection();
     level_ = detail::ReadOwnRow<std::uint32_t>(connection, detail::OwnRow::kLevel).value_or(1);
-    connection.SetClock([this] {
-      PointOut(
-          "a statement asks for 'now', and gets the log's time, which begins in 1970, since the "
-          "servers' clocks differ. Put the time of day into the call");
-      return log_time_;
-    });
     connection.PointOutMistakesTo(
         [this](const char* mistake, std::string_view sql) { PointOut(mistake, sql); });
+    statements_.Use(connection);
+    clock_.Use(connection);
     const Result<std::string> note = detail::ReadNoteOf(connection);
     return note ? Status::Ok() : note.error();
+  }
+
+  // It goes by the rows alone, which are all that a server with a snapshot knows of the past.
+  void ChooseClock() {
+    detail::FirstState first(setup_);
+    const auto likeness = first.CompareWith(database_->connection());
+    if (likeness == detail::FirstState::Likeness::kOtherRows) return clock_.KeepLogTime();
+    clock_.BeginWithTimeOfDay([&] {
+      if (likeness == detail::FirstState::Likeness::kSame && first.has_read_clock())
+        first.MakeAgainIn(database_->connection());
+    });
   }
 
   // By a copy, as for a snapshot, which keeps the rows' ids. Release 0.3 can use the copy too.
@@ -290,7 +340,9 @@ class SqliteState : public DiskState {
   std::uint64_t generation_ = 0;       // the highest in the directory
   std::uint64_t loads_ = 0;
   std::uint32_t level_ = 1;
-  LogTime log_time_{};
+  mutable Statements statements_;
+  detail::SqlClock clock_;
+  detail::MemberWatch members_;
   std::unique_ptr<detail::SqliteDatabase> database_;
 };
 

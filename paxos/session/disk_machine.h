@@ -8,8 +8,10 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "paxos/disk_state.h"
+#include "paxos/session/migrating_state.h"
 #include "quorate/machine.h"
 
 namespace paxos {
@@ -20,17 +22,23 @@ class DiskMachine : public ServiceMachine, public Database {
   using Database::Database;
 
   // An override must call this one.
-  void BeforeCommand(const ApplyContext& context) override {
-    disk_state()->OnNextCommand(context.log_time, context.levels.machine);
+  void BeforeCommand(const ApplyContext& context) override { disk_state()->EnterCommand(context); }
+  // An override must call this one.
+  void TakeEvents(std::vector<EmittedEvent>& events) override {
+    disk_state()->LeaveCommand();
+    ServiceMachine::TakeEvents(events);
   }
-  [[nodiscard]] DiskState* disk_state() final { return this; }
+  [[nodiscard]] DiskState* disk_state() final { return migrating_.Around(*this); }
   [[nodiscard]] std::string Snapshot() const final {
-    return SnapshotOf(const_cast<DiskMachine&>(*this));
+    return SnapshotOf(*const_cast<DiskMachine&>(*this).disk_state());
   }
   Status Restore(std::string_view snapshot) final {
     StateSource source(snapshot);
-    return RestoreInto(*this, source);
+    return RestoreInto(*disk_state(), source);
   }
+
+ private:
+  detail::MigratingState migrating_;
 };
 
 }  // namespace paxos

@@ -2,7 +2,7 @@
 //
 // A call or question is its place among the alternatives of `Call` or `Question`, and its value. A
 // reply or answer is the byte 0 and its value, or the byte 1 alone if the machine cannot read what
-// it was sent.
+// it was sent. The byte 2 alone says that the machine's database has undone the call.
 #pragma once
 
 #include <cstdint>
@@ -33,6 +33,7 @@ namespace detail {
 
 inline constexpr char kUnderstood = 0;
 inline constexpr char kNotUnderstood = 1;
+inline constexpr char kUndone = 2;
 
 }  // namespace detail
 
@@ -206,6 +207,12 @@ Result<T> DecodeReply(std::string_view bytes) {
     return Status(ErrorCode::kInvalidArgument,
                   "the servers cannot read this. If it is new, or has a class of a new version, "
                   "upgrade all servers first. Otherwise they run another machine. Nothing was done")
+        .WithoutEffect();
+  }
+  if (bytes == std::string_view(&detail::kUndone, 1)) {
+    return Status(ErrorCode::kInvalidArgument,
+                  "the database has refused a statement of this call, as it does if a value breaks "
+                  "a constraint, and the program has not handled that. Nothing was done")
         .WithoutEffect();
   }
   Result<T> reply = Status(ErrorCode::kDamaged, "it is not of a typed machine");

@@ -1,6 +1,5 @@
 // Which optional members a typed machine has. A member with such a name that cannot be called would
-// be passed over in silence. So it does not compile, or where release 0.3 compiled it, it is told
-// as a mistake.
+// be passed over in silence. So it does not compile.
 #pragma once
 
 #include <concepts>
@@ -9,6 +8,7 @@
 #include <type_traits>
 #include <vector>
 
+#include "paxos/disk_state.h"
 #include "paxos/typed/calls.h"
 
 namespace paxos::detail {
@@ -33,7 +33,8 @@ struct HooksOf {
   static constexpr bool kNamesNextTickDue = !requires { &Probe::NextTickDue; };
   static constexpr bool kShowsOnTick = requires { &Logic::OnTick; };
   static constexpr bool kNamesOnTick = !requires { &Probe::OnTick; };
-  static_assert(kHasTimer || (!kShowsNextTickDue && !kShowsOnTick),
+  static_assert(kHasTimer ||
+                    !(kShowsNextTickDue || kNamesNextTickDue || kShowsOnTick || kNamesOnTick),
                 "a timer needs both `std::optional<paxos::LogTime> NextTickDue() const` and `void "
                 "OnTick(paxos::Context&)`, in public");
 
@@ -42,7 +43,7 @@ struct HooksOf {
   };
   static constexpr bool kShowsOnCancel = requires { &Logic::OnCancel; };
   static constexpr bool kNamesOnCancel = !requires { &Probe::OnCancel; };
-  static_assert(kHasOnCancel || !kShowsOnCancel,
+  static_assert(kHasOnCancel || !(kShowsOnCancel || kNamesOnCancel),
                 "write `void OnCancel(const paxos::CallKey&, paxos::Context&)`, in public");
 
   static constexpr bool kHasOnSessionsEnd =
@@ -51,7 +52,7 @@ struct HooksOf {
   };
   static constexpr bool kShowsOnSessionsEnd = requires { &Logic::OnSessionsEnd; };
   static constexpr bool kNamesOnSessionsEnd = !requires { &Probe::OnSessionsEnd; };
-  static_assert(kHasOnSessionsEnd || !kShowsOnSessionsEnd,
+  static_assert(kHasOnSessionsEnd || !(kShowsOnSessionsEnd || kNamesOnSessionsEnd),
                 "write `void OnSessionsEnd(const std::vector<paxos::SessionId>&, "
                 "paxos::Context&)`, in public");
 
@@ -60,20 +61,15 @@ struct HooksOf {
   };
   static constexpr bool kShowsOnNewLevel = requires { &Logic::OnNewLevel; };
   static constexpr bool kNamesOnNewLevel = !requires { &Probe::OnNewLevel; };
+  static_assert(kHasOnNewLevel || !(kShowsOnNewLevel || kNamesOnNewLevel),
+                "write `void OnNewLevel(std::uint32_t) override`, in public. Only a machine on "
+                "disk has that hook");
 
-  // Null if there is none.
-  static constexpr const char* Mistake() {
-    if (!kHasTimer && (kNamesNextTickDue || kNamesOnTick))
-      return "the timer is never called: NextTickDue or OnTick is private, missing or has a wrong "
-             "signature";
-    if (!kHasOnCancel && kNamesOnCancel)
-      return "OnCancel is never called: it is private or has a wrong signature";
-    if (!kHasOnSessionsEnd && kNamesOnSessionsEnd)
-      return "OnSessionsEnd is never called: it is private or has a wrong signature";
-    if (!kHasOnNewLevel && (kNamesOnNewLevel || kShowsOnNewLevel))
-      return "write `void OnNewLevel(std::uint32_t) override`, in public. Only a machine on "
-             "SqliteState has that hook";
-    return nullptr;
+  // SqliteState sees to it that no command changes the data members of the class.
+  static void WatchMembers([[maybe_unused]] Logic& logic) {
+    if constexpr (requires { logic.WatchMembersOf(logic); }) {
+      if constexpr (!requires { requires Logic::kHasScratchMembers; }) logic.WatchMembersOf(logic);
+    }
   }
 };
 

@@ -16,7 +16,7 @@
 // that database instead. A server refuses to start with types that would misread the cluster's
 // data, and holds back what the program of another member lacks (shapes/).
 //
-// These members are optional. One that is private or has a wrong signature is pointed out.
+// These members are optional. One that is private or has a wrong signature does not compile.
 //   Apply(const T&, Context&)               the log's time, the caller, events and late replies
 //   std::optional<LogTime> NextTickDue() const   and   void OnTick(Context&)        a timer
 //   void OnCancel(const CallKey&, Context&)                         a waiting call is withdrawn
@@ -36,6 +36,7 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/session/migrating_state.h"
 #include "paxos/typed/calls.h"
 #include "paxos/typed/hooks.h"
 #include "paxos/typed/shapes/program.h"
@@ -55,11 +56,15 @@ class Typed final : public ServiceMachine {
   using Hooks = detail::HooksOf<Logic>;
 
  public:
-  Typed() requires std::is_default_constructible_v<Logic> : logic_(std::make_unique<Logic>()) {}
+  Typed() requires std::is_default_constructible_v<Logic> : logic_(std::make_unique<Logic>()) {
+    Hooks::WatchMembers(*logic_);
+  }
   // A machine in memory has nothing but its state, so only one on disk takes arguments.
   template <class... Arguments>
   requires kIsOnDisk explicit Typed(std::in_place_t /*tag*/, Arguments&&... arguments)
-      : logic_(std::make_unique<Logic>(std::forward<Arguments>(arguments)...)) {}
+      : logic_(std::make_unique<Logic>(std::forward<Arguments>(arguments)...)) {
+    Hooks::WatchMembers(*logic_);
+  }
 
   // For tests and the simulator's checks.
   [[nodiscard]] const Logic& logic() const { return *logic_; }
@@ -73,6 +78,10 @@ class Typed final : public ServiceMachine {
       return Execute(each, call->index(), context);
     };
     std::optional<std::string> reply = std::visit(execute, *call);
+    if (kIsOnDisk && !disk_state()->EndCall().ok()) {
+      events_.clear();
+      return {std::string{detail::kUndone}};
+    }
     return {std::move(reply), TakeLate(context)};
   }
 
@@ -110,7 +119,7 @@ class Typed final : public ServiceMachine {
 
   // ---- the optional members
   void BeforeCommand([[maybe_unused]] const ApplyContext& where) override {
-    if constexpr (kIsOnDisk) disk_state()->OnNextCommand(where.log_time, where.levels.machine);
+    if constexpr (kIsOnDisk) disk_state()->EnterCommand(where);
   }
   [[nodiscard]] std::optional<LogTime> NextTickDue() const override {
     if constexpr (Hooks::kHasTimer) return logic().NextTickDue();
@@ -152,11 +161,11 @@ class Typed final : public ServiceMachine {
   }
   void TellMistakesTo(const std::function<void(const std::string&)>& tell) override {
     tell_ = tell;
-    if (const char* mistake = Hooks::Mistake(); mistake != nullptr && tell) tell(mistake);
   }
   [[nodiscard]] bool NeedsUsers(const Levels& /*levels*/) const override { return true; }
   [[nodiscard]] std::uint32_t UnderstoodLevel() const override { return kLevel; }
   void TakeEvents(std::vector<EmittedEvent>& events) override {
+    if constexpr (kIsOnDisk) disk_state()->LeaveCommand();
     for (EmittedEvent& event : events_) events.push_back(std::move(event));
     events_.clear();
   }
@@ -175,12 +184,12 @@ class Typed final : public ServiceMachine {
   }
   [[nodiscard]] bool StreamsState() const override { return true; }
   [[nodiscard]] DiskState* disk_state() override {
-    if constexpr (kIsOnDisk) return logic_.get();
+    if constexpr (kIsOnDisk) return database_.Around(*logic_);
     return nullptr;
   }
   Status SaveTo(const FrozenState::Sink& sink) const override {
     if constexpr (kIsOnDisk) {
-      return sink(SnapshotOf(*logic_));
+      return sink(SnapshotOf(*database_.Around(*logic_)));
     } else {
       constexpr bool kVouches = requires { Logic::kHasEqualSnapshots; };
       return detail::SaveState(
@@ -189,7 +198,7 @@ class Typed final : public ServiceMachine {
   }
   Status RestoreFrom(StateSource& snapshot) override {
     if constexpr (kIsOnDisk) {
-      return RestoreInto(*logic_, snapshot);
+      return RestoreInto(*disk_state(), snapshot);
     } else {
       auto restored = detail::LoadState<Logic>(kLevel, snapshot);
       if (!restored) return restored.error();
@@ -281,6 +290,7 @@ class Typed final : public ServiceMachine {
   }
 
   std::unique_ptr<Logic> logic_;
+  mutable detail::MigratingState database_;  // only on disk
   detail::AgreedShapes agreed_;
   std::vector<EmittedEvent> events_;
   // What waiting calls expect. It is no part of the state, and only serves to point out a mistake.

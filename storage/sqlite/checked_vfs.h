@@ -1,4 +1,5 @@
-// The VFS under an SqliteState [K4]. It verifies each page that SQLite reads, and owns its clock.
+// The VFS under an SqliteState [K4]. It verifies each page that SQLite reads, owns its clock, and
+// keeps its temporary files beside the database.
 //
 // A page of the database ends in four reserved bytes, so other programs still read the file. They
 // hold the CRC-32C of the rest, seeded with the page's number, little endian. So a blank or
@@ -13,16 +14,21 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <bit>
 #include <chrono>
 #include <cstdint>
+#include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <new>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "paxos/codec/crc32c.h"
@@ -138,13 +144,32 @@ struct PageReads {
   bool has_read_wal = false;
 };
 
-class CheckedVfs {
+// Each connection has its own, which must outlive it.
+class CheckedVfs : private sqlite3_vfs {
  public:
-  static const char* Name() {
-    static sqlite3_vfs vfs = Make();
-    static const int registered = sqlite3_vfs_register(&vfs, 0);
-    static_cast<void>(registered);  // or opening fails
-    return vfs.zName;
+  explicit CheckedVfs(const std::string& database) : sqlite3_vfs(Methods()) {
+    static std::atomic<std::uint64_t> count = 0;
+    const std::string number = std::to_string(++count);
+    const std::filesystem::path directory = std::filesystem::path(database).parent_path();
+    name_ = "quorate-" + number;
+    // The process may be unable to write anywhere else. SQLite wants two zeros after a name.
+    if (!directory.empty() && std::getenv("SQLITE_TMPDIR") == nullptr)
+      temporary_path_ = (directory / ("temporary-" + number)).string() + '\0';
+    zName = name_.c_str();
+    sqlite3_vfs_register(this, 0);  // or opening fails
+  }
+  ~CheckedVfs() { sqlite3_vfs_unregister(this); }
+  CheckedVfs(const CheckedVfs&) = delete;
+  CheckedVfs& operator=(const CheckedVfs&) = delete;
+
+  [[nodiscard]] const char* name() const { return zName; }
+
+  // What 'now' is. Without a clock it is the start of 1970.
+  void SetClock(std::function<TimeOfDay()> clock) { clock_ = std::move(clock); }
+  static TimeOfDay SystemTime() {
+    sqlite3_int64 julian_milliseconds = kUnixEpoch;
+    System()->xCurrentTimeInt64(System(), &julian_milliseconds);
+    return TimeOfDay{std::chrono::milliseconds{julian_milliseconds - kUnixEpoch}};
   }
 
   // `connection` was opened on this VFS.
@@ -154,10 +179,9 @@ class CheckedVfs {
     return file->reads;
   }
 
-  // While this is set, 'now' on this thread is what it returns, counted from 1970.
-  static inline thread_local const std::function<LogTime()>* clock = nullptr;
-
  private:
+  static constexpr sqlite3_int64 kUnixEpoch = 210'866'760'000'000;
+
   // The system's file follows it in memory.
   struct alignas(8) File : sqlite3_file {
     File* database;  // of a WAL; null in the database itself
@@ -171,19 +195,30 @@ class CheckedVfs {
     return system;
   }
 
-  static sqlite3_vfs Make() {
-    sqlite3_vfs vfs = *System();
-    vfs.zName = "quorate";
-    vfs.szOsFile += static_cast<int>(sizeof(File));
-    vfs.xOpen = Open;
-    vfs.xCurrentTimeInt64 = [](sqlite3_vfs* /*self*/, sqlite3_int64* julian_milliseconds) {
-      constexpr sqlite3_int64 kUnixEpoch = 210'866'760'000'000;
-      if (clock == nullptr) return System()->xCurrentTimeInt64(System(), julian_milliseconds);
-      *julian_milliseconds =
-          kUnixEpoch + (*clock)().time_since_epoch() / std::chrono::milliseconds{1};
-      return SQLITE_OK;
-    };
-    return vfs;
+  static const sqlite3_vfs& Methods() {
+    static const sqlite3_vfs methods = [] {
+      sqlite3_vfs vfs = *System();
+      vfs.szOsFile += static_cast<int>(sizeof(File));
+      vfs.xOpen = Open;
+      vfs.xCurrentTimeInt64 = Now;
+      return vfs;
+    }();
+    return methods;
+  }
+
+  static int Now(sqlite3_vfs* self, sqlite3_int64* julian_milliseconds) {
+    const TimeOfDay now = static_cast<CheckedVfs*>(self)->clock_();
+    *julian_milliseconds = kUnixEpoch + now.time_since_epoch() / std::chrono::milliseconds{1};
+    return SQLITE_OK;
+  }
+
+  // A temporary file comes without a name. The system's VFS removes the name as soon as the file is
+  // open, so one name serves all files, also those of the threads that sort.
+  int OpenInSystem(const char* name, sqlite3_file* file, int flags, int* opened_as) {
+    if (name != nullptr || temporary_path_.empty())
+      return System()->xOpen(System(), name, file, flags, opened_as);
+    const std::lock_guard lock(temporary_mutex_);
+    return System()->xOpen(System(), temporary_path_.c_str(), file, flags, opened_as);
   }
 
   template <auto kMethod, class Returned, class... Arguments>
@@ -191,7 +226,7 @@ class CheckedVfs {
     return (Inner(file)->pMethods->*kMethod)(Inner(file), arguments...);
   }
 
-  static int Open(sqlite3_vfs* /*self*/, const char* name, sqlite3_file* file, int flags,
+  static int Open(sqlite3_vfs* self, const char* name, sqlite3_file* file, int flags,
                   int* opened_as) {
     using Io = sqlite3_io_methods;
     // Version 2 maps no file, so each page passes through Read.
@@ -214,10 +249,11 @@ class CheckedVfs {
                             Pass<&Io::xShmUnmap>,
                             nullptr,
                             nullptr};
+    auto& vfs = *static_cast<CheckedVfs*>(self);
     const bool is_temporary = (flags & (SQLITE_OPEN_TEMP_JOURNAL | SQLITE_OPEN_TRANSIENT_DB)) != 0;
     if (!is_temporary && (flags & (SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_WAL)) == 0)
-      return System()->xOpen(System(), name, file, flags, opened_as);
-    const int code = System()->xOpen(System(), name, Inner(file), flags, opened_as);
+      return vfs.OpenInSystem(name, file, flags, opened_as);
+    const int code = vfs.OpenInSystem(name, Inner(file), flags, opened_as);
     sqlite3_file* const database =
         (flags & SQLITE_OPEN_WAL) != 0 ? sqlite3_database_file_object(name) : nullptr;
     new (file) File{{Inner(file)->pMethods != nullptr ? &methods : nullptr},
@@ -352,6 +388,11 @@ class CheckedVfs {
     return WalChecksum::At(bytes.data()).AddFrame(read.data() - kHeader, read) ? SQLITE_OK
                                                                                : SQLITE_IOERR_DATA;
   }
+
+  std::string name_;
+  std::string temporary_path_;  // empty: SQLite chooses
+  std::mutex temporary_mutex_;
+  std::function<TimeOfDay()> clock_ = [] { return TimeOfDay{}; };
 };
 
 }  // namespace paxos::storage::detail

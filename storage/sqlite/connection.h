@@ -30,10 +30,13 @@ inline int PrimaryCode(int extended) { return extended % 256; }
 
 class SqliteConnection : private SqliteValues {
  public:
+  enum class Database : std::uint8_t { kNew, kUsed };
+
   // To an empty database in memory.
   SqliteConnection()
       : file_(std::make_shared<DatabaseFile>(":memory:", DatabaseFile::Pages::kUnchecked)) {
-    Check(sqlite3_open(":memory:", &handle_), "open");
+    constexpr int kFlags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE;
+    Check(sqlite3_open_v2(":memory:", &handle_, kFlags, vfs_.name()), "open");
   }
   // One more, to a database that is open.
   explicit SqliteConnection(std::shared_ptr<DatabaseFile> file) : file_(std::move(file)) {
@@ -48,9 +51,9 @@ class SqliteConnection : private SqliteValues {
     if (int bytes = kPageChecksumBytes; is_new && file_->has_checksums())
       sqlite3_file_control(handle_, "main", SQLITE_FCNTL_RESERVE_BYTES, &bytes);
     if (is_new) reads_->committed_pages = 0;
-    RunScript(settings);
+    RunSettings(settings, is_new ? Database::kNew : Database::kUsed);
     if (!is_new) return;
-    // The settings may have written the first page already, as `journal_mode = WAL` does.
+    // The settings may have written the first page already, as `user_version = 1` does.
     const bool has_page = std::filesystem::file_size(file_->path(), error) > 0;
     RunScript("PRAGMA auto_vacuum = INCREMENTAL");
     if (has_page) RunScript("VACUUM");
@@ -66,6 +69,10 @@ class SqliteConnection : private SqliteValues {
   [[nodiscard]] bool ok() const { return failure_.ok(); }
   [[nodiscard]] const Status& failure() const { return failure_; }
   [[nodiscard]] const std::string& refusal() const { return refusal_; }
+  [[nodiscard]] bool is_in_question() const { return work_ == Work::kQuestion; }
+  [[nodiscard]] bool is_in_migration() const { return work_ == Work::kMigration; }
+  // What SQLite had counted at the end of the last statement. None if that only reads.
+  [[nodiscard]] std::optional<std::int64_t> changed_rows() const { return changed_rows_; }
   [[nodiscard]] sqlite3* handle() const { return handle_; }
   [[nodiscard]] const std::shared_ptr<DatabaseFile>& file() const { return file_; }
   [[nodiscard]] bool has_read_wal() const { return reads_ != nullptr && reads_->has_read_wal; }
@@ -82,18 +89,32 @@ class SqliteConnection : private SqliteValues {
   void RemoveWalAtClose() {
     sqlite3_db_config(handle_, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, nullptr);
   }
-  // What 'now' is outside questions.
-  void SetClock(std::function<LogTime()> clock) { clock_ = std::move(clock); }
+  // What 'now' is.
+  void SetClock(std::function<TimeOfDay()> clock) { vfs_.SetClock(std::move(clock)); }
 
   // Is told of mistakes that are no failure: the kind as a literal, and the statement.
   using PointOut = std::function<void(const char* mistake, std::string_view sql)>;
   void PointOutMistakesTo(PointOut tell) { point_out_ = std::move(tell); }
+  void Tell(const char* mistake, std::string_view sql = {}) const { point_out_(mistake, sql); }
 
   void RunScript(const std::string& sql) {
-    CheckedVfs::clock = &clock_;
     if (ok()) Check(sqlite3_exec(handle_, sql.c_str(), nullptr, nullptr, nullptr), sql);
-    CheckedVfs::clock = nullptr;
   }
+
+  // Settings run whenever a server starts, so they must leave a used database as it is.
+  void RunSettings(const std::string& settings, Database database) {
+    if (!ok()) return;
+    sqlite3_set_authorizer(handle_, AuthorizeSetting, &database);
+    RunScript(settings);
+    sqlite3_set_authorizer(handle_, nullptr, nullptr);
+  }
+
+  // The program has made a mistake, after which it must not go on.
+  void FailAsWrong(std::string_view doing, const char* why) {
+    Fail(ErrorCode::kInternal, doing, why);
+  }
+  // The statement that is being bound or run will be refused. `why` is a literal.
+  void Veto(const char* why) { veto_ = why; }
 
   // Takes in what a function of SQLite has returned. A virtual table may hide a bad page behind any
   // other code.
@@ -177,10 +198,12 @@ class SqliteConnection : private SqliteValues {
     }
     has_written_ |= may_be_undone;
     if (may_be_undone) RunScript("SAVEPOINT quorate_statement");
+    veto_ = nullptr;
     int code = bind(statement);
-    if (code == SQLITE_OK) code = NextRow(statement);
-    while (code == SQLITE_ROW) code = on_row(statement) ? NextRow(statement) : SQLITE_DONE;
+    if (code == SQLITE_OK) code = sqlite3_step(statement);
+    while (code == SQLITE_ROW) code = on_row(statement) ? sqlite3_step(statement) : SQLITE_DONE;
     const bool is_refused = Conclude(sql, statement, code);
+    changed_rows_ = may_be_undone ? std::optional(sqlite3_changes64(handle_)) : std::nullopt;
     if (may_be_undone && is_refused) RunScript("ROLLBACK TO quorate_statement");
     if (may_be_undone) RunScript("RELEASE quorate_statement");
     return code == SQLITE_DONE && !is_refused && ok();
@@ -193,10 +216,14 @@ class SqliteConnection : private SqliteValues {
 
   template <class... Columns, class... Values>
   auto Select(std::string_view sql, const Values&... values) {
+    return SelectBinding<Columns...>(sql, Binding(values...));
+  }
+  template <class... Columns, class Bind>
+  auto SelectBinding(std::string_view sql, Bind bind) {
     using Tuple = std::tuple<Columns...>;
     using Row = std::conditional_t<sizeof...(Columns) == 1, std::tuple_element_t<0, Tuple>, Tuple>;
     std::vector<Row> rows;
-    const bool is_done = Step(sql, Binding(values...), [&](sqlite3_stmt* row) {
+    const bool is_done = Step(sql, bind, [&](sqlite3_stmt* row) {
       rows.push_back(RowOf<Row, Columns...>(row, std::index_sequence_for<Columns...>{}));
       return true;
     });
@@ -247,7 +274,8 @@ class SqliteConnection : private SqliteValues {
       "this would last only as long as the process. Use no temporary or attached table, and give "
       "such pragmas to SqliteState as its settings";
   static constexpr const char* kNoRoomToSort =
-      "a temporary file cannot be written: make room in SQLITE_TMPDIR or /var/tmp";
+      "a temporary file cannot be written: make room in the data directory, or in SQLITE_TMPDIR if "
+      "that is set";
   static constexpr const char* kPragmaIsIgnored =
       "PRAGMA optimize and analysis_limit are ignored in a call, since their effect depends on "
       "what this process has done before. Use ANALYZE";
@@ -258,7 +286,7 @@ class SqliteConnection : private SqliteValues {
   void Open(int flags) {
     constexpr int kBusyMilliseconds = 1000;  // another program may be reading the WAL back
     flags |= SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX;
-    Check(sqlite3_open_v2(file_->path().c_str(), &handle_, flags, CheckedVfs::Name()), "open");
+    Check(sqlite3_open_v2(file_->path().c_str(), &handle_, flags, vfs_.name()), "open");
     if (!ok()) return;
     // Otherwise FTS5 loses the kind of an error that it meets in ORDER BY rank.
     sqlite3_extended_result_codes(handle_, 1);
@@ -281,13 +309,6 @@ class SqliteConnection : private SqliteValues {
     }
   }
 
-  int NextRow(sqlite3_stmt* statement) {
-    CheckedVfs::clock = work_ == Work::kQuestion ? nullptr : &clock_;
-    const int code = sqlite3_step(statement);
-    CheckedVfs::clock = nullptr;
-    return code;
-  }
-
   // An FTS index whose content table was changed behind its back. Without checksums, that cannot be
   // told from damage, which must not change what a call does.
   [[nodiscard]] bool IsStaleIndex(int code) const {
@@ -303,10 +324,12 @@ class SqliteConnection : private SqliteValues {
     const bool is_refused =
         is_guarded_ && (code == SQLITE_CONSTRAINT || code == SQLITE_MISMATCH ||
                         code == SQLITE_TOOBIG || is_stale || code == SQLITE_ERROR ||
-                        (has_last_id && (code == SQLITE_DONE || code == SQLITE_FULL)));
-    const char* const why = has_last_id ? "no row may have the highest id"
-                            : is_stale  ? "an FTS index does not fit its content: rebuild it"
-                                        : sqlite3_errmsg(handle_);
+                        (has_last_id && (code == SQLITE_DONE || code == SQLITE_FULL)) ||
+                        (veto_ != nullptr && code == SQLITE_DONE));
+    const char* const why = veto_ != nullptr ? veto_
+                            : has_last_id    ? "no row may have the highest id"
+                            : is_stale       ? "an FTS index does not fit its content: rebuild it"
+                                             : sqlite3_errmsg(handle_);
     refusal_ = is_refused ? why : "";
     Check(code == SQLITE_DONE || is_refused ? SQLITE_OK : extended, sql);
     if (is_refused && (work_ == Work::kMigration || (work_ == Work::kQuestion && is_stale)))
@@ -337,6 +360,20 @@ class SqliteConnection : private SqliteValues {
                            sqlite3_int64 id) {
     if (action != SQLITE_DELETE && id == std::numeric_limits<sqlite3_int64>::max())
       static_cast<SqliteConnection*>(self)->has_last_id_ = true;
+  }
+
+  // The library decides how the file is locked and written.
+  static int AuthorizeSetting(void* database, int action, const char* name,
+                              const char* /*argument*/, const char* /*schema*/,
+                              const char* /*trigger*/) {
+    if (action != SQLITE_PRAGMA) return SQLITE_OK;
+    const SqlToken pragma{name};
+    const bool is_ignored =
+        pragma.IsAnyOf({"optimize", "defer_foreign_keys", "journal_mode", "locking_mode",
+                        "wal_checkpoint", "incremental_vacuum", "schema_version"}) ||
+        (*static_cast<Database*>(database) == Database::kUsed &&
+         pragma.IsAnyOf({"user_version", "application_id", "auto_vacuum"}));
+    return is_ignored ? SQLITE_IGNORE : SQLITE_OK;
   }
 
   static int Authorize(void* self, int action, const char* name, const char* argument,
@@ -372,7 +409,6 @@ class SqliteConnection : private SqliteValues {
       Fail(ErrorCode::kInternal, sql, why);
       return nullptr;
     }
-    if (work_ != Work::kQuestion && NamesTimeZone(sql)) point_out_(kZonesDiffer, sql);
     if (statements_.size() == kStatementsMax) ForgetStatements();
     sqlite3_stmt* statement = nullptr;
     const char* rest = nullptr;
@@ -417,8 +453,8 @@ class SqliteConnection : private SqliteValues {
   }
 
   const std::shared_ptr<DatabaseFile> file_;
+  CheckedVfs vfs_{file_->path()};
   PageReads* reads_ = nullptr;
-  std::function<LogTime()> clock_ = [] { return LogTime{}; };
   PointOut point_out_ = [](const char* /*mistake*/, std::string_view /*sql*/) {};
   Work work_ = Work::kCalls;
   bool has_written_ = false;  // in a migration
@@ -426,6 +462,8 @@ class SqliteConnection : private SqliteValues {
   std::map<std::string, sqlite3_stmt*, std::less<>> statements_;
   bool is_guarded_ = false;
   bool has_last_id_ = false;  // the statement that runs has written it
+  const char* veto_ = nullptr;
+  std::optional<std::int64_t> changed_rows_;
   Status failure_;
   std::string refusal_;
 };

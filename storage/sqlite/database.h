@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "storage/sqlite/own_rows.h"
 #include "storage/sqlite/page_check.h"
@@ -23,7 +24,7 @@ struct SqliteSetup {
   // Covers the schema but for its layout, and the settings that change results.
   [[nodiscard]] std::uint32_t Digest() const {
     SqliteConnection probe;
-    probe.RunScript(settings);
+    probe.RunSettings(settings, SqliteConnection::Database::kNew);
     std::string all = TokensOfSql(schema);
     for (const char* sql :
          {"PRAGMA foreign_keys", "PRAGMA recursive_triggers", "SELECT 'a' LIKE 'A'"})
@@ -36,6 +37,28 @@ struct SqliteSetup {
       if (!values.empty() && values != plain.Select<std::string>(sql)) all += sql + values[0];
     }
     return Crc32c(all);
+  }
+
+  [[nodiscard]] Status Validate() const {
+    const auto wrong = [](const char* part, const std::string& why) {
+      return Status(ErrorCode::kInvalidArgument, why).Annotate(part);
+    };
+    if (const char* why = WhyForbidden(schema)) return wrong("the schema", why);
+    const std::vector<SqlToken> tokens = SplitSql(settings);
+    for (std::size_t at = 0; at < tokens.size(); ++at) {
+      if ((at > 0 && !tokens[at - 1].Is(";")) || tokens[at].IsAnyOf({"pragma", "select", ";"}))
+        continue;
+      return wrong("the settings", std::string(tokens[at].text) +
+                                       " would run at each start of a server. Give only pragmas, "
+                                       "and change the database in a call or in OnNewLevel");
+    }
+    SqliteConnection probe;
+    probe.RunSettings(settings, SqliteConnection::Database::kNew);
+    if (probe.Select<int>("PRAGMA query_only") == std::vector{1})
+      return wrong("the settings", "with PRAGMA query_only, no call could be stored");
+    if (probe.Select<int>("SELECT length(CAST('a' AS BLOB))") == std::vector{2})
+      return wrong("the settings", "PRAGMA encoding must be UTF-8, in which texts are returned");
+    return Status::Ok();
   }
 
   // Makes the library's table in a new database.

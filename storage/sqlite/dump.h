@@ -31,6 +31,8 @@ struct DumpPart {
 inline constexpr const char* kDumpBegins = "-- quorate sqlite dump 1";
 // With the number of OwnRow::kLevel. It is a comment, which release 0.3 passes over.
 inline constexpr std::string_view kDumpedLevel = "-- level ";
+// With the text of OwnRow::kClock.
+inline constexpr std::string_view kDumpedClock = "-- clock ";
 
 // The database as it is when this is made.
 class SqliteDump final : public FrozenState {
@@ -54,6 +56,8 @@ class SqliteDump final : public FrozenState {
       if (id != 0) Write({"PRAGMA application_id = " + std::to_string(id)});
     if (const auto level = ReadOwnRow<std::string>(database_, OwnRow::kLevel))
       Write({std::string(kDumpedLevel) + *level});
+    if (const auto clock = ReadOwnRow<std::string>(database_, OwnRow::kClock))
+      Write({std::string(kDumpedClock) + *clock});
     // Shadow tables hold the rows of a virtual table. In release 0.5, loading that makes them.
     for (const std::string& sql : Schema("list.type IN ('table', 'virtual')", "sql")) Write({sql});
     // SQLite also takes a table for a shadow that only has the name of one.
@@ -71,12 +75,6 @@ class SqliteDump final : public FrozenState {
 
  private:
   static constexpr std::size_t kPartBytes = 256 * 1024;
-
-  static std::string Quoted(std::string_view name) {
-    std::string quoted = "\"";
-    for (const char each : name) quoted.append(each == '"' ? 2 : 1, each);
-    return quoted + '"';
-  }
 
   std::vector<std::string> Schema(const std::string& condition, const std::string& column) {
     return database_.Select<std::string>(
@@ -109,8 +107,14 @@ class SqliteDump final : public FrozenState {
     const auto tables = database_.Select<std::string>(
         "SELECT name FROM sqlite_schema WHERE name GLOB 'sqlite_stat[14]' ORDER BY name");
     if (!tables.empty()) Write({"ANALYZE sqlite_schema"});
-    for (const std::string& table : tables)
-      WriteRows(table, "", " WHERE tbl IS NOT 'quorate_note' ORDER BY tbl, rowid");
+    const std::string of_program = " WHERE tbl IS NOT 'quorate_note'";
+    for (const std::string& table : tables) {
+      // [C4] Only some builds of SQLite make this table.
+      if (table == "sqlite_stat4" && purpose_.core_level >= kTermsLevel &&
+          database_.Select<int>("SELECT 1 FROM " + table + of_program + " LIMIT 1").empty())
+        continue;
+      WriteRows(table, "", of_program + " ORDER BY tbl, rowid");
+    }
   }
 
   // Empty if no statement can see it: a column may have any of these names.
@@ -142,16 +146,16 @@ class SqliteDump final : public FrozenState {
     std::string places = has_rowid ? ",?" : "";
     for (const std::string& name :
          database_.Select<std::string>("SELECT name FROM pragma_table_info(?)", table)) {
-      columns += "," + Quoted(name);
+      columns += "," + QuotedName(name);
       places += ",?";
     }
     if (!database_.ok() || !written_.ok()) return;
     columns.erase(0, 1);
-    Write({"DELETE FROM " + Quoted(table)});
-    DumpPart part{"INSERT INTO " + Quoted(table) + "(" + columns + ") VALUES (" + places.substr(1) +
-                  ")"};
+    Write({"DELETE FROM " + QuotedName(table)});
+    DumpPart part{"INSERT INTO " + QuotedName(table) + "(" + columns + ") VALUES (" +
+                  places.substr(1) + ")"};
     database_.Step(
-        "SELECT " + columns + " FROM " + Quoted(table) + clauses,
+        "SELECT " + columns + " FROM " + QuotedName(table) + clauses,
         [](sqlite3_stmt* /*statement*/) { return SQLITE_OK; },
         [&](sqlite3_stmt* row) {
           AppendRow(row, part.rows);
@@ -167,7 +171,7 @@ class SqliteDump final : public FrozenState {
     std::string key;
     for (const std::string& name : database_.Select<std::string>(
              "SELECT name FROM pragma_table_info(?) WHERE pk > 0 ORDER BY pk", table))
-      key += (key.empty() ? "" : ",") + Quoted(name);
+      key += (key.empty() ? "" : ",") + QuotedName(name);
     return key;
   }
 

@@ -75,6 +75,8 @@ class DumpLoader {
     constexpr std::size_t kBytesPerSync = 8 * 1024 * 1024;
     if (part.sql.starts_with(kDumpedLevel))
       WriteOwnRow(database_, OwnRow::kLevel, part.sql.substr(kDumpedLevel.size()));
+    if (part.sql.starts_with(kDumpedClock))
+      WriteOwnRow(database_, OwnRow::kClock, part.sql.substr(kDumpedClock.size()));
     if (part.rows.empty() && TokensOfSql(part.sql).empty()) return database_.failure();
     if (!IsOfADump(part.sql))
       return {ErrorCode::kDamaged, "it has a statement that no snapshot of SQLite contains"};
@@ -102,6 +104,7 @@ class DumpLoader {
   void RunOnce(const std::string& sql) {
     if (sql == "DELETE FROM \"sqlite_sequence\"" && !database_.HasCounterTable())
       database_.MakeCounterTable();
+    if (sql == "DELETE FROM \"sqlite_stat4\"") MakeTableOfSamples();
     const std::vector<SqlToken> tokens = SplitSql(sql);
     if (tokens.size() > 5 && tokens[1].Is("virtual") && HasModule(tokens[5].LowerName())) {
       // The module is not asked. FTS4 would look for a content table that comes later or is gone,
@@ -116,6 +119,15 @@ class DumpLoader {
     } else {
       database_.Run(sql);
     }
+  }
+
+  // A build without SQLITE_ENABLE_STAT4 neither makes nor uses it. It keeps the rows all the same,
+  // so that its dump equals that of other builds.
+  void MakeTableOfSamples() {
+    database_.RunScript(
+        "PRAGMA writable_schema = ON;"
+        "CREATE TABLE IF NOT EXISTS sqlite_stat4(tbl,idx,neq,nlt,ndlt,sample);"
+        "PRAGMA writable_schema = OFF");
   }
 
   bool HasModule(const std::string& name) {

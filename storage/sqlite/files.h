@@ -4,6 +4,7 @@
 //   state-N.db, with -wal and -shm    SQLite's own; the highest N counts, unless it was never used
 //   state-N.db-moved                  a WalMove
 //   state-N.db-suspect                empty: damage was met, so the next start reads all pages
+//   loading-N.db, temporary-N         of no use after a crash
 #pragma once
 
 #include <fcntl.h>
@@ -171,7 +172,8 @@ struct FoundDatabases {
   std::vector<std::uint64_t> former{};  // generations, the highest first
 };
 
-// Removes what a crash has left of loads, but no database: the newest may not be this server's.
+// Removes what a crash has left of loads and sorts, but no database: the newest may not be this
+// server's.
 inline Result<FoundDatabases> FindDatabases(const std::string& directory) {
   constexpr std::string_view kState = "state-";
   std::error_code error;
@@ -180,7 +182,7 @@ inline Result<FoundDatabases> FindDatabases(const std::string& directory) {
   for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
        at.increment(error)) {
     const std::string name = at->path().filename();
-    if (name.starts_with("loading-")) ours.push_back(name);
+    if (name.starts_with("loading-") || name.starts_with("temporary-")) ours.push_back(name);
     if (!name.starts_with(kState)) continue;
     std::uint64_t generation = 0;
     const std::string_view suffix =

@@ -7,12 +7,11 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
+
+#include "storage/sqlite/sql_tokens.h"
 
 namespace paxos::storage::detail {
-
-inline char InLowerCase(char each) {
-  return each >= 'A' && each <= 'Z' ? static_cast<char>(each | 0x20) : each;
-}
 
 // In lower case and between single spaces, without punctuation, comments and what is quoted.
 inline std::string WordsOfSql(std::string_view sql) {
@@ -63,16 +62,55 @@ inline bool HasAnyOf(std::string_view text, std::initializer_list<const char*> p
       phrases, [&](const char* phrase) { return text.find(phrase) != std::string_view::npos; });
 }
 
-// As a modifier of a date or a time. It is no failure, since all servers may be in one zone.
+// The first token of each argument of a date function, but for its first argument.
+inline std::vector<SqlToken> DateModifiersOf(std::string_view sql) {
+  const std::vector<SqlToken> tokens = SplitSql(sql);
+  std::vector<SqlToken> modifiers;
+  std::vector<bool> is_of_date;  // for each open parenthesis
+  for (std::size_t at = 1; at < tokens.size(); ++at) {
+    const SqlToken& before = tokens[at - 1];
+    if (before.Is(",") && !is_of_date.empty() && is_of_date.back()) modifiers.push_back(tokens[at]);
+    if (tokens[at].Is(")") && !is_of_date.empty()) is_of_date.pop_back();
+    if (!tokens[at].Is("(")) continue;
+    is_of_date.push_back(
+        before.IsAnyOf({"date", "time", "datetime", "julianday", "unixepoch", "strftime"}));
+  }
+  return modifiers;
+}
+
 inline bool NamesTimeZone(std::string_view sql) {
-  std::string tokens = " " + TokensOfSql(sql);
-  for (char& each : tokens) each = InLowerCase(each);
-  return HasAnyOf(tokens, {", 'localtime'", ", 'utc'"}) &&
-         HasAnyOf(tokens, {" date (", "time (", " julianday (", " unixepoch ("});
+  return std::ranges::any_of(DateModifiersOf(sql), [](const SqlToken& modifier) {
+    return modifier.IsAnyOf({"'localtime'", "'utc'"});
+  });
 }
 inline constexpr const char* kZonesDiffer =
     "a statement has 'localtime' or 'utc', so servers in different time zones will differ. Put the "
     "offset into the call";
+
+// Null if the statement does the same on all servers. A question may have any of this.
+inline const char* WhyServersDiffer(std::string_view sql) {
+  if (NamesTimeZone(sql)) return kZonesDiffer;
+  const std::string words = WordsOfSql(sql);
+  const auto has_pragma = [&words](std::initializer_list<std::string> names) {
+    return std::ranges::any_of(names, [&words](const std::string& name) {
+      return words.starts_with(" pragma " + name + " ") ||
+             words.starts_with(" pragma main " + name + " ") ||
+             HasAnyOf(words, {(" pragma_" + name + " ").c_str()});
+    });
+  };
+  if (has_pragma({"count_changes", "locking_mode", "trusted_schema"}))
+    return "this would last only as long as the process. Give it to SqliteState as a setting";
+  const bool differs = has_pragma({"page_count", "freelist_count", "data_version", "schema_version",
+                                   "database_list", "compile_options", "wal_checkpoint"}) ||
+                       HasAnyOf(words, {" from dbstat ", " join dbstat ", " sqlite_dbpage "}) ||
+                       (HasAnyOf(words, {" rootpage "}) &&
+                        HasAnyOf(words, {" sqlite_schema ", " sqlite_master "})) ||
+                       HasAnyOf(TokensOfSql(sql), {" sqlite_version (", " sqlite_source_id (",
+                                                   " sqlite_offset (", " sqlite_compileoption_"});
+  return differs ? "the database's pages, its file and the version of SQLite differ between "
+                   "servers. Read them only in a question"
+                 : nullptr;
+}
 
 inline bool ChangesTables(std::string_view sql) {
   const std::string words = WordsOfSql(sql);
@@ -112,8 +150,9 @@ inline const char* WhyForbidden(std::string_view sql) {
     return "last_insert_rowid() and total_changes() forget at each start. Use RETURNING";
   if (HasAnyOf(words, {" random ", " randomblob ", " current_date ", " current_time ",
                        " current_timestamp "})) {
-    return "random() and the time of day differ between servers. Put such values into the call, or "
-           "use the log's time. If this is the name of a column, quote it";
+    return "random() and CURRENT_TIMESTAMP differ between servers. Put random values into the "
+           "call, "
+           "and write datetime('now'). If this is the name of a column, quote it";
   }
   return nullptr;
 }

@@ -14,6 +14,7 @@ inline constexpr const char* kMakeOwnTable =
 
 // The parts of the note stand between the last two.
 enum class OwnRow : std::int64_t {
+  kClock = -4,  // what 'now' means; sql_clock.h has the form
   kLevel = -3,  // up to which OnNewLevel has run
   kSchemaDigest = -2,
   kCommits = -1,

@@ -1,11 +1,13 @@
 #include "storage/sqlite_state.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdint>
 #include <fstream>
+#include <set>
 
 #include "tests/storage/temp_directory.h"
 
@@ -415,7 +417,7 @@ TEST_F(SqliteStateTest, ASnapshotHasTheHeaderTheStatisticsAndHiddenRowIds) {
   EXPECT_EQ(Count(*to, "hiding WHERE oid = 5 AND _rowid_ = 6"), 1);
 }
 
-TEST_F(SqliteStateTest, NowIsTheTimeOfTheLogOutsideQuestions) {
+TEST_F(SqliteStateTest, U1_NowIsTheTimeOfTheLogInTheCallsOfAnOldLog) {
   SqliteState state("CREATE TABLE t(at DEFAULT (datetime('now')))");
   int warnings = 0;
   state.PointOutMistakesTo([&](const std::string& /*line*/) { ++warnings; });
@@ -492,9 +494,97 @@ TEST_F(SqliteStateTest, OptimizingDependsOnNoQuestion) {
   EXPECT_EQ(state->SelectOne<int>("PRAGMA analysis_limit"), 0);
 }
 
+TEST_F(SqliteStateTest, C4_NoSettingChangesAUsedDatabaseOrLocksItsSnapshotOut) {
+  for (const char* settings :
+       {"PRAGMA optimize = 0x10002", "SELECT * FROM pragma_optimize(0x10002)",
+        "PRAGMA user_version = 1; PRAGMA application_id = 2", "PRAGMA locking_mode = EXCLUSIVE",
+        "PRAGMA journal_mode = DELETE; PRAGMA wal_checkpoint; PRAGMA defer_foreign_keys = ON"}) {
+    const TempDirectory folder;
+    std::optional<SqliteState> state(std::in_place, kSchema, settings);
+    ASSERT_EQ(state->Open(folder / ""), Status::Ok()) << settings;
+    Fill(*state);
+    state->Run("PRAGMA application_id = 9");
+    const std::string before = SnapshotOf(*state);
+    ASSERT_EQ(state.emplace(kSchema, settings).Open(folder / ""), Status::Ok());
+    EXPECT_TRUE(SnapshotOf(*state) == before) << settings;
+  }
+}
+
+TEST_F(SqliteStateTest, RefusesSettingsThatCannotWorkBeforeItMakesAFile) {
+  for (const auto& [settings, words] :
+       {std::pair("PRAGMA foreign_keys = ON; ANALYZE", "ANALYZE would run at each start"),
+        {"vacuum", "vacuum would run"},
+        {"CREATE TEMP TABLE t(a)", "CREATE would run"},
+        {"PRAGMA query_only = ON", "query_only"},
+        {"PRAGMA encoding = 'UTF-16'", "UTF-8"}}) {
+    const Status opened = SqliteState(kSchema, settings).Open(folder_ / "");
+    EXPECT_EQ(opened.code(), ErrorCode::kInvalidArgument);
+    EXPECT_NE(opened.message().find(words), std::string::npos) << opened.message();
+  }
+  EXPECT_TRUE(Databases("").empty());
+}
+
+// The folders of the files that SQLite opens while it lives.
+class OpenedFolders {
+ public:
+  OpenedFolders() { Set(reinterpret_cast<sqlite3_syscall_ptr>(Open)); }
+  ~OpenedFolders() { Set(nullptr); }
+  OpenedFolders(const OpenedFolders&) = delete;
+  OpenedFolders& operator=(const OpenedFolders&) = delete;
+
+  static std::set<std::filesystem::path> Take() { return std::exchange(folders, {}); }
+
+ private:
+  static void Set(sqlite3_syscall_ptr open) {
+    sqlite3_vfs_find(nullptr)->xSetSystemCall(sqlite3_vfs_find(nullptr), "open", open);
+  }
+  static int Open(const char* path, int flags, int mode) {
+    if ((flags & O_CREAT) != 0) folders.insert(std::filesystem::path(path).parent_path());
+    return ::open(path, flags, mode);
+  }
+  static inline std::set<std::filesystem::path> folders;
+};
+
+TEST_F(SqliteStateTest, TemporaryFilesAreBesideTheDatabaseAndLeaveNothing) {
+  std::filesystem::create_directory(folder_ / "a");
+  std::ofstream(folder_ / "a/temporary-7") << "left by a crash";
+  SqliteState state("CREATE TABLE t(a)", "PRAGMA cache_size = 20");
+  ASSERT_EQ(state.Open(folder_ / "a"), Status::Ok());
+  state.Run(
+      "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 4000) "
+      "INSERT INTO t SELECT printf('%900d', i) FROM n");
+  const OpenedFolders opened;
+  for (const char* sql : {"CREATE INDEX i ON t(a)", "SELECT 1 FROM t GROUP BY a || 'x'",
+                          "DELETE FROM t WHERE rowid > 100"}) {
+    EXPECT_TRUE(state.Run(sql));
+    EXPECT_EQ(OpenedFolders::Take(), std::set{std::filesystem::path(folder_ / "a")}) << sql;
+  }
+  for (const auto& each : std::filesystem::directory_iterator(folder_ / "a"))
+    EXPECT_TRUE(each.path().filename().string().starts_with("state-1.db")) << each.path();
+}
+
+TEST_F(SqliteStateTest, F1_SamplesOfAnotherBuildOfSqliteLoadAndComeBack) {
+  const auto state = Open("a");
+  Fill(*state);
+  state->Run("ANALYZE");
+  std::string snapshot = SnapshotOf(*state);
+  const auto append = [&](std::string_view bytes) { return snapshot += bytes, Status::Ok(); };
+  const char* const insert =
+      R"(INSERT INTO "sqlite_stat4" VALUES ('plain', 'by_value', '1 1', '0 0', '0 0', x'0300'))";
+  for (const char* sql : {R"(DELETE FROM "sqlite_stat4")", insert})
+    ASSERT_EQ(WriteRecord(append, Encode(detail::DumpPart{sql})), Status::Ok());
+  for (int load = 0; load < 2; ++load) {
+    StateSource source(snapshot);
+    ASSERT_EQ(RestoreInto(*state, source), Status::Ok());
+    EXPECT_EQ(Count(*state, "sqlite_stat4"), 1);
+    snapshot = SnapshotOf(*state);
+  }
+}
+
 TEST_F(SqliteStateTest, ATimeZoneIsPointedOutInAnyCaseAndPlace) {
   EXPECT_TRUE(detail::NamesTimeZone("SELECT DATE(at,'LocalTime', 'start of day')"));
   EXPECT_FALSE(detail::NamesTimeZone("INSERT INTO zones VALUES (1, 'UTC')"));
+  EXPECT_FALSE(detail::NamesTimeZone("INSERT INTO zones VALUES (date(0), 'UTC')"));
   SqliteState state("CREATE TABLE t(at DEFAULT (datetime(0, 'localtime')))");
   std::string told;
   state.PointOutMistakesTo([&](const std::string& line) { told = line; });

@@ -1,5 +1,6 @@
 // The functions of admin.h that read what the directory of a stopped server says about itself.
 #include <algorithm>
+#include <chrono>
 #include <mutex>
 #include <utility>
 
@@ -22,7 +23,10 @@ Status TryDatabase(ServiceMachine& machine, const LogPosition& end, std::uint32_
   Result<bool> goes_on = step != nullptr;
   while (goes_on.value_or(false)) goes_on = step();
   if (!goes_on) return goes_on.error();
-  machine.BeforeCommand({end.last_index.next(), end.log_time, {end.levels.core, level}});
+  // The migration will run once all servers have this version, and so by its rules.
+  const auto now = std::chrono::floor<TimeOfDay::duration>(std::chrono::system_clock::now());
+  for (const std::uint32_t each : {end.levels.machine, level})
+    machine.BeforeCommand({end.last_index.next(), end.log_time, {kCoreLevel, each}, now});
   return database.failure().Annotate("at machine level " + std::to_string(level));
 }
 

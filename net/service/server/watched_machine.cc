@@ -73,14 +73,12 @@ Status WatchedMachine::Follow(detail::History& history) {
 }
 
 // Only the program decides which threads run its io_context.
-void WatchedMachine::WarnIfThreadChanges(const DiskState& database) {
-  if (!opener_ || *opener_ == std::this_thread::get_id()) return;
-  opener_.reset();
-  if (database.MayChangeThreads()) return;
-  log_(Severity::kWarning,
-       "the state machine's database is used by another thread than the one that has opened it. "
-       "Call Start on the only thread that runs ServiceOptions::io, or leave `io` out. If the "
-       "database does not mind, override DiskState::MayChangeThreads");
+void WatchedMachine::RefuseAnotherThread(const DiskState& database) const {
+  if (opener_ == std::this_thread::get_id() || database.MayChangeThreads()) return;
+  throw MachineThrew(
+      "the state machine's database would be used by another thread than the one that has opened "
+      "it. Call Start on the only thread that runs ServiceOptions::io, or leave `io` out. If the "
+      "database does not mind, override DiskState::MayChangeThreads");
 }
 
 void WatchedMachine::BeforeCommand(const ApplyContext& context) {
@@ -89,9 +87,9 @@ void WatchedMachine::BeforeCommand(const ApplyContext& context) {
       "Mend it, and start the servers again; nothing is lost"};
   if (history_ != nullptr) history_->OnCommand(context.index);
   if (DiskState* database = machine_->disk_state()) {
-    WarnIfThreadChanges(*database);
+    RefuseAnotherThread(*database);
     const auto tell = [&] {
-      database->OnNextCommand(context.log_time, context.levels.machine);
+      database->EnterCommand(context);
       return true;
     };
     const bool migrates = database->MigratedLevel() < context.levels.machine;

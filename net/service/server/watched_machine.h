@@ -99,7 +99,7 @@ class WatchedMachine final : public ServiceMachine {
 
   template <class Body>
   auto Run(const Function& function, const Body& body) const;
-  void WarnIfThreadChanges(const DiskState& database);
+  void RefuseAnotherThread(const DiskState& database) const;
   static const Function& Answering();
   static const Function& Saving();
   [[nodiscard]] const Function& Restoring() const;
@@ -108,7 +108,7 @@ class WatchedMachine final : public ServiceMachine {
   const Log log_;
   detail::History* history_ = nullptr;
   bool is_started_ = false;
-  std::optional<std::thread::id> opener_ = std::this_thread::get_id();  // until another one calls
+  const std::thread::id opener_ = std::this_thread::get_id();
   std::uint64_t stray_replies_ = 0;
   std::uint64_t next_stray_logged_ = 1;
   mutable detail::HangWatch hangs_;

@@ -238,6 +238,21 @@ TEST_P(ModeTest, ADatabaseKeepsOneThreadFromOpenThroughTheReplayToItsEnd) {
   EXPECT_FALSE(Says(lines_.text(), "another thread"));
 }
 
+class ThreadOfDatabaseTest : public ServiceCluster {};
+
+TEST_F(ThreadOfDatabaseTest, AServerEndsBeforeAnotherThreadAppliesACall) {
+  ASSERT_EQ(Service::Init(OptionsOf('a'), FoundingOf('a', "a")), Status::Ok());
+  IoThread other;
+  BoundDatabase::Seen seen;
+  ServiceOptions options = OptionsOf('a');
+  options.io = &other.io;
+  auto service = *Service::Start(options, std::make_unique<BoundDatabase>(seen));
+  EXPECT_FALSE(service->Call("x").get());
+  EXPECT_TRUE(Says(service->Wait().message(), "another thread"));
+  EXPECT_EQ(seen.calls, 0);
+  other.Run([&] { service.reset(); });
+}
+
 TEST_P(ModeTest, TheMachinesThreadHasAName) {
   other_ = [](std::string_view /*call*/) { return NameOfThisThread(); };
   const std::string name = GetParam() == Mode::kIo ? NameOfThisThread() : "q-reactor";

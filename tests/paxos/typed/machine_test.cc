@@ -209,32 +209,13 @@ struct Hookless {
   void Apply(int /*call*/) {}
   void serialize(auto& /*archive*/, unsigned /*version*/) {}
 };
-struct WrongTemplate : Hookless {
-  void OnCancel(auto /*call*/) {}
-};
-class PrivateHook : public Hookless {
-  void OnSessionsEnd(const auto& /*ended*/, Context& /*context*/) {}
-};
-struct LevelInMemory : Hookless {
+struct Unequal : Hookless {
   static constexpr bool kHasEqualSnapshots = false;
-  void OnNewLevel(int /*level*/) {}
 };
-
-TEST(TypedMachineTest, AHookThatAnEarlierReleasePassedOverCompilesAndIsPointedOut) {
-  const auto told_by = [](ServiceMachine&& machine) {
-    std::string told;
-    machine.TellMistakesTo([&](const std::string& line) { told = line; });
-    return told;
-  };
-  EXPECT_EQ(told_by(Typed<Hookless>()), "");
-  EXPECT_TRUE(told_by(Typed<WrongTemplate>()).starts_with("OnCancel is never called"));
-  EXPECT_TRUE(told_by(Typed<PrivateHook>()).starts_with("OnSessionsEnd is never called"));
-  EXPECT_TRUE(told_by(Typed<LevelInMemory>()).starts_with("write `void OnNewLevel"));
-}
 
 TEST(TypedMachineTest, C4_ItCanSayThatItsSnapshotsAreNotEqual) {
   EXPECT_TRUE(Typed<Hookless>().HasEqualSnapshots());
-  EXPECT_FALSE(Typed<LevelInMemory>().HasEqualSnapshots());
+  EXPECT_FALSE(Typed<Unequal>().HasEqualSnapshots());
 }
 
 struct Pile {
