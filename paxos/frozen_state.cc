@@ -16,7 +16,16 @@ class Copy final : public FrozenState {
   Copy(const Copy&) = delete;
   Copy& operator=(const Copy&) = delete;
 
-  Status WriteTo(const Sink& sink) override { return state_ ? sink(*state_) : state_.error(); }
+  // What is written is freed at once, since the sink may be making a copy.
+  Status WriteTo(const Sink& sink) override {
+    if (!state_) return state_.error();
+    Status written;
+    detail::FreeInSlices(*state_, [&](std::string_view slice) {
+      if (written.ok()) written = sink(slice);
+    });
+    state_ = Status(ErrorCode::kInternal, "a frozen state is written only once");
+    return written;
+  }
 
  private:
   Result<std::string> state_;
@@ -39,12 +48,7 @@ Result<std::string> ReadAll(FrozenState& state) {
 Result<std::string> ReadAll(const std::function<Status(const FrozenState::Sink& sink)>& write_to) {
   std::string bytes;
   const Status read = write_to([&bytes](std::string_view piece) {
-    if (bytes.size() + piece.size() > bytes.capacity()) {
-      std::string larger;
-      larger.reserve(2 * bytes.size() + piece.size());
-      larger.append(bytes).swap(bytes);
-      detail::FreeInSlices(larger);
-    }
+    detail::Reserve(bytes, bytes.size() + piece.size());
     bytes += piece;
     return Status::Ok();
   });

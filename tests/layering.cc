@@ -44,7 +44,7 @@ const std::vector<Part>& Parts() {
       {"paxos/threads", Files({"paxos/(threads|wakeups)\\.h"}),
        std::regex("\"paxos/threads\\.h\"|" + kPosix + "|" + kStd)},
       {"paxos/large_string", Files({"paxos/large_string\\.cc"}),
-       std::regex("\"paxos/.*|<sys/mman\\.h>|" + kStd)},
+       std::regex("\"paxos/.*|<(sys/mman|malloc)\\.h>|" + kStd)},
       {"paxos/stack", Files({"paxos/stack\\.cc"}), std::regex("\"paxos/.*|<pthread\\.h>|" + kStd)},
       {"paxos/typed", Files({"paxos/typed/.*"}),
        std::regex("\"paxos/.*|<boost/(serialization|archive|core)/.*|" + kStd)},

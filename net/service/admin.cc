@@ -19,6 +19,7 @@
 #include "net/service/server/watched_machine.h"
 #include "net/tls/tls.h"
 #include "paxos/codec/crc32c.h"
+#include "paxos/large_string.h"
 #include "paxos/snapshots/notes.h"
 #include "storage/data_directory.h"
 #include "storage/snapshots/snapshot_file.h"
@@ -59,7 +60,10 @@ Status LoadBackup(const ServiceOptions& options, const std::string& path, StateS
                               : table.RestoreFrom(state);
     return loaded.Annotate("the state machine cannot read " + path);
   };
-  return detail::InSessions(options, std::move(machine), load);
+  const std::uint64_t bytes = state.remaining();
+  Status status = detail::InSessions(options, std::move(machine), load);
+  paxos::detail::ReturnFreedMemory(bytes);
+  return status;
 }
 
 Status CheckLevelOfBackup(const ServiceOptions& options, const std::string& path,

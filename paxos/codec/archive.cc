@@ -2,6 +2,8 @@
 
 #include <cstring>
 
+#include "paxos/large_string.h"
+
 namespace paxos {
 
 // ---- writing --------------------------------------------------------------------------------
@@ -15,12 +17,15 @@ void BinaryWriter::WriteBytes(std::string_view bytes) {
   }
   // A few more fields usually follow, and must not make a long string move.
   const std::size_t needed = written() + bytes.size();
-  if (needed > out_->capacity()) out_->reserve(needed + kVarintBytesMax);
+  if (needed > out_->capacity()) detail::Reserve(*out_, needed + kVarintBytesMax);
   Flush();
   out_->append(bytes);
 }
 
-void BinaryWriter::Flush() { out_->append(buffer_.data(), std::exchange(gathered_, 0)); }
+void BinaryWriter::Flush() {
+  if (written() > out_->capacity()) detail::Reserve(*out_, written());
+  out_->append(buffer_.data(), std::exchange(gathered_, 0));
+}
 
 // ---- reading --------------------------------------------------------------------------------
 

@@ -1,5 +1,7 @@
 #include "paxos/session/kept_events.h"
 
+#include "paxos/large_string.h"
+
 namespace paxos::detail {
 namespace {
 
@@ -77,7 +79,7 @@ void KeptEvents::NamesAfter(EventPosition after,
 void KeptEvents::Save(std::string& bytes) const {
   EncodeTo(forgotten_, &bytes);
   EncodeTo(count_, &bytes);
-  bytes.reserve(bytes.size() + bytes_ + count_ * sizeof(std::uint32_t));
+  Reserve(bytes, bytes.size() + bytes_ + count_ * sizeof(std::uint32_t));
   for (const Chunk& chunk : chunks_) bytes.append(chunk.bytes, chunk.begin);
 }
 

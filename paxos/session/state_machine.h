@@ -102,7 +102,9 @@ class SessionStateMachine {
   // See StateMachine. Say StreamsState if you override the next two. Programs in which it is false
   // may not be able to read the snapshots then [U1].
   [[nodiscard]] virtual bool StreamsState() const { return false; }
-  virtual Status SaveTo(const FrozenState::Sink& sink) const { return sink(Snapshot()); }
+  virtual Status SaveTo(const FrozenState::Sink& sink) const {
+    return FrozenCopy(Snapshot())->WriteTo(sink);
+  }
   virtual Status RestoreFrom(StateSource& snapshot) {
     const Result<std::string> bytes = snapshot.ReadRest();
     return bytes ? Restore(*bytes) : bytes.error();

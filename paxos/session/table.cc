@@ -463,10 +463,9 @@ std::string SessionTable::Snapshot() const {
   writer.Write(sessions_);
   std::string inner = inner_.Snapshot();
   writer.Write(inner.size());
-  // Mostly in place, where a copy would double the memory.
+  // Mostly in place, which is quicker.
   if (inner.size() + bytes.size() <= inner.capacity()) return std::move(inner.insert(0, bytes));
-  bytes += inner;
-  detail::FreeInSlices(inner);
+  detail::MoveToEnd(bytes, inner);
   return bytes;
 }
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "paxos/large_string.h"
+
 namespace paxos {
 namespace {
 
@@ -38,8 +40,10 @@ Status SwitchDatabase(DiskState& state, LoadedState& database) {
 
 Status SnapshotLoader::Restore(const SnapshotInfo& snapshot, StateMachine& machine,
                                Storage& storage) {
-  return ReadStateOf(snapshot, storage,
-                     [&](StateSource& source) { return machine.RestoreFrom(source); });
+  Status restored = ReadStateOf(snapshot, storage,
+                                [&](StateSource& source) { return machine.RestoreFrom(source); });
+  detail::ReturnFreedMemory(snapshot.bytes);
+  return restored;
 }
 
 Status SnapshotLoader::Restore(const SnapshotInfo& snapshot, DiskState& state,
@@ -95,6 +99,13 @@ Status SnapshotLoader::PutInto(StateMachine& machine, Storage& storage) {
   if (is_restored) machine.Swap(*job_->machine);
   Drop(storage);
   return is_restored ? Status::Ok() : Restore(snapshot, machine, storage);
+}
+
+// After a swap, `machine` has the former state.
+SnapshotLoader::Job::~Job() {
+  if (machine == nullptr) return;
+  machine.reset();
+  detail::ReturnFreedMemory(snapshot.bytes);
 }
 
 // To free a large state takes long, too.

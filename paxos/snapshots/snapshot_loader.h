@@ -45,6 +45,8 @@ class SnapshotLoader {
  private:
   // The background has its share: who comes last frees it.
   struct Job {
+    ~Job();
+
     SnapshotInfo snapshot{};
     std::unique_ptr<StateMachine> machine{};
     std::unique_ptr<LoadedState> database{};  // in its place
