@@ -257,7 +257,9 @@ class SqliteState : public DiskState {
     generation_ = generation;
     database_ = std::make_unique<detail::SqliteDatabase>();
     Status opened = database_->Open(detail::DatabasePath(directory_, generation), setup_);
-    return opened.ok() ? BeginToUse() : opened;
+    if (opened.ok()) return BeginToUse();
+    statements_.Use(database_->connection());  // whose failure they report
+    return opened;
   }
 
   // Release 0.4 took whole databases for damaged, with SQLite 3.45 or newer, and a disk may fail a

@@ -64,6 +64,7 @@ class ProgramStatements {
   void Use(SqliteConnection& database) {
     *this = {};
     database_ = &database;
+    if (!database.ok()) return;
     database.Check(
         sqlite3_create_function(database.handle(), "changes", 0, SQLITE_UTF8 | SQLITE_INNOCUOUS,
                                 this, Changes, nullptr, nullptr),
