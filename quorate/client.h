@@ -216,10 +216,21 @@ class Client {
  private:
   friend class GroupsClient;
   friend class Subscription;
+  template <class Logic>
+  friend class TypedClient;
   class Running;
   enum class Effect : std::uint8_t { kNone, kMayGoOn };
 
   [[nodiscard]] const Log& log() const;
+
+  // ---- [U3] for a TypedClient, whose encoded `shapes` are never destroyed
+  // Local reads and subscriptions take the shapes of the first program of the highest level.
+  void NoteProgram(const std::string& shapes, std::uint32_t level);
+  net::Cancel CallIn(const std::string& shapes, std::string call, TimeLimit limit,
+                     Callback<std::string> on_end);
+  net::Cancel AskIn(const std::string& shapes, std::string question, TimeLimit limit,
+                    Callback<std::string> on_end);
+
   // Runs `begin` on the loop, and there too the Cancel that it returns, if any. If the client is
   // closed, it gets null at once, and otherwise the Caller for reads.
   net::Cancel Begin(std::function<net::Cancel(Caller* caller)> begin);

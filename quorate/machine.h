@@ -29,6 +29,9 @@
 #include "paxos/session/state_machine.h"
 
 namespace paxos {
+namespace detail {
+struct OwnShapes;
+}
 
 class ServiceMachine : public SessionStateMachine {
  public:
@@ -72,6 +75,9 @@ class ServiceMachine : public SessionStateMachine {
   // `tell` may be kept, to point out mistakes of the program. A server logs them, and the simulator
   // fails.
   virtual void TellMistakesTo(const std::function<void(const std::string&)>& /*tell*/) {}
+
+  // Internal: a server compares these with the shapes of typed clients [U3]. Null: it has none.
+  [[nodiscard]] virtual const detail::OwnShapes* own_shapes() const { return nullptr; }
 
   void TakeEvents(std::vector<EmittedEvent>& events) override {
     for (EmittedEvent& event : emitted_events_) events.push_back(std::move(event));

@@ -9,15 +9,33 @@
 //   Result<long> sum = co_await counter.AsyncCall(5, asio::use_awaitable);
 //
 // All its calls are those of client.h that have a time limit, which is the client's unless you give
-// one. Beyond the errors there, kInvalidArgument says that the servers cannot read a call.
+// one. Beyond the errors there, kInvalidArgument says that the servers cannot read a call, or
+// that this program's types differ from theirs [U3]. A client of an older program gets replies,
+// answers and events in the class versions that it has.
 #pragma once
 
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "paxos/typed/calls.h"
 #include "paxos/typed/machine.h"
 #include "quorate/client.h"
+
+namespace paxos::detail {
+
+template <class T>
+concept OwningAggregate = std::is_aggregate_v<T> && !std::is_trivially_destructible_v<T>;
+
+template <class Operation>
+void RefuseToAwait() {
+  static_assert(
+      !requires { &Operation::await_ready; },
+      "g++ 12 destroys a temporary struct in a co_await expression twice: keep the call "
+      "or question in a variable, and pass that without std::move");
+}
+
+}  // namespace paxos::detail
 
 namespace paxos::service {
 
@@ -25,7 +43,9 @@ template <class Logic>
 class TypedClient {
  public:
   // `client` must outlive its calls.
-  explicit TypedClient(Client& client) : client_(&client) {}
+  explicit TypedClient(Client& client) : client_(&client) {
+    client.NoteProgram(shapes(), paxos::detail::LevelOfType<Logic>());
+  }
 
   template <class Given = typename Logic::Call>
   Future<ReplyTo<Logic, Given>> Call(const Given& call, TimeLimit limit = {}) const {
@@ -56,10 +76,26 @@ class TypedClient {
     return AsyncAsk(question, {}, std::forward<Token>(token));
   }
 
+#if defined(__GNUC__) && !defined(__clang__) && __GNUC__ < 13
+  // These take a temporary struct, which this compiler destroys twice in a co_await expression.
+  template <paxos::detail::OwningAggregate Given, class... Rest>
+  auto AsyncCall(const Given&& call, Rest&&... rest) const {
+    paxos::detail::RefuseToAwait<decltype(AsyncCall(call, std::forward<Rest>(rest)...))>();
+    return AsyncCall(call, std::forward<Rest>(rest)...);
+  }
+  template <paxos::detail::OwningAggregate Given, class... Rest>
+  auto AsyncAsk(const Given&& question, Rest&&... rest) const {
+    paxos::detail::RefuseToAwait<decltype(AsyncAsk(question, std::forward<Rest>(rest)...))>();
+    return AsyncAsk(question, std::forward<Rest>(rest)...);
+  }
+#endif
+
   // For all else. AskLocal takes EncodeQuestion, and DecodeReply reads its answer.
   [[nodiscard]] Client& client() const { return *client_; }
 
  private:
+  static const std::string& shapes() { return paxos::detail::ShapesOfClient<Logic>(); }
+
   template <class T>
   static Callback<std::string> Decoding(Callback<T> on_end) {
     return [on_end = std::move(on_end)](const Result<std::string>& bytes) {
@@ -70,15 +106,15 @@ class TypedClient {
   template <class Given>
   auto Calling(const Given& call, TimeLimit limit) const {
     return [client = client_, bytes = EncodeCall<Logic>(call), limit](auto on_end) mutable {
-      return client->Call(std::move(bytes), limit,
-                          Decoding<ReplyTo<Logic, Given>>(std::move(on_end)));
+      return client->CallIn(shapes(), std::move(bytes), limit,
+                            Decoding<ReplyTo<Logic, Given>>(std::move(on_end)));
     };
   }
   template <class Given>
   auto Asking(const Given& question, TimeLimit limit) const {
     return [client = client_, bytes = EncodeQuestion<Logic>(question), limit](auto on_end) mutable {
-      return client->Ask(std::move(bytes), limit,
-                         Decoding<AnswerTo<Logic, Given>>(std::move(on_end)));
+      return client->AskIn(shapes(), std::move(bytes), limit,
+                           Decoding<AnswerTo<Logic, Given>>(std::move(on_end)));
     };
   }
 

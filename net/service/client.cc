@@ -1,5 +1,6 @@
 #include "quorate/client.h"
 
+#include <atomic>
 #include <mutex>
 #include <optional>
 #include <utility>
@@ -91,13 +92,22 @@ class Client::Running : public std::enable_shared_from_this<Running> {
   }
 
   net::Cancel SubmitLimited(Use use, std::string&& payload, TimeLimit limit,
-                            Callback<std::string>&& on_end) {
+                            Callback<std::string>&& on_end, const std::string* shapes = nullptr) {
     auto ticket = std::make_shared<Ticket>(Ticket{weak_from_this()});
-    AddToBatch({use, std::move(payload), std::move(on_end), limit.value_or(timeout_), ticket});
+    AddToBatch(
+        {use, std::move(payload), std::move(on_end), limit.value_or(timeout_), ticket, shapes});
     return [ticket = std::move(ticket)] {
       if (const std::shared_ptr<Running> running = ticket->client.lock())
         running->PostCancel([ticket] { ticket->caller->Cancel(ticket->call); });
     };
+  }
+
+  void NoteProgram(const std::string& shapes, std::uint32_t level) {
+    if (level <= level_of_program_) return;
+    const std::lock_guard lock(mutex_);
+    if (level <= level_of_program_) return;
+    shapes_of_program_ = &shapes;
+    level_of_program_ = level;
   }
 
   [[nodiscard]] const Log& log() const { return log_; }
@@ -116,12 +126,18 @@ class Client::Running : public std::enable_shared_from_this<Running> {
     Callback<std::string> on_end{};
     std::optional<Duration> limit{};
     std::shared_ptr<Ticket> ticket{};
+    const std::string* shapes = nullptr;
   };
   using Batch = std::vector<Submitted>;
   // A turn runs a bounded number of posted functions, so each must be short.
   static constexpr std::size_t kBatchCallsMax = 64;
 
-  Caller& CallerFor(Use use) { return use == Use::kRead ? reads_->Choose() : *caller_; }
+  Caller& CallerFor(Use use) {
+    if (use == Use::kCall) return *caller_;
+    Caller& reader = reads_->Choose();
+    reader.SetShapesOfProgram(shapes_of_program_);
+    return reader;
+  }
 
   // Closing ends every operation anyway.
   void PostCancel(net::Cancel cancel) {
@@ -161,12 +177,13 @@ class Client::Running : public std::enable_shared_from_this<Running> {
       if (open_batch_.get() == &batch) open_batch_ = nullptr;
     }
     const Instant now = net::Now();
-    for (auto& [use, payload, on_end, limit, ticket] : batch) {
+    for (auto& [use, payload, on_end, limit, ticket, shapes] : batch) {
       Caller& caller = CallerFor(use);
       const CallId id = use == Use::kCall
                             ? caller.CallAt(now, std::move(payload), limit, std::move(on_end))
                             : caller.AskAt(now, Question{std::move(payload)},
                                            limit.value_or(timeout_), std::move(on_end));
+      caller.SetShapes(id, shapes);
       if (ticket == nullptr) continue;
       ticket->caller = &caller;
       ticket->call = id;
@@ -178,6 +195,8 @@ class Client::Running : public std::enable_shared_from_this<Running> {
   Duration timeout_{};
   std::unique_ptr<Caller> caller_;
   std::optional<detail::ReadRoute> reads_;
+  std::atomic<const std::string*> shapes_of_program_ = nullptr;
+  std::atomic<std::uint32_t> level_of_program_ = 0;
   std::mutex mutex_;  // for all below
   bool is_open_ = false;
   std::shared_ptr<Batch> open_batch_;
@@ -232,6 +251,22 @@ net::Cancel Client::Call(std::string call, TimeLimit limit, Callback<std::string
 net::Cancel Client::Ask(std::string question, TimeLimit limit, Callback<std::string> on_end) {
   return running_->SubmitLimited(Running::Use::kRead, std::move(question), limit,
                                  std::move(on_end));
+}
+
+void Client::NoteProgram(const std::string& shapes, std::uint32_t level) {
+  running_->NoteProgram(shapes, level);
+}
+
+net::Cancel Client::CallIn(const std::string& shapes, std::string call, TimeLimit limit,
+                           Callback<std::string> on_end) {
+  return running_->SubmitLimited(Running::Use::kCall, std::move(call), limit, std::move(on_end),
+                                 &shapes);
+}
+
+net::Cancel Client::AskIn(const std::string& shapes, std::string question, TimeLimit limit,
+                          Callback<std::string> on_end) {
+  return running_->SubmitLimited(Running::Use::kRead, std::move(question), limit, std::move(on_end),
+                                 &shapes);
 }
 
 void Client::AskForEventPosition(Callback<EventPosition> on_end) {

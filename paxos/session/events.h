@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -31,7 +32,17 @@ struct EmittedEvent {
   EventPosition position{};
   std::string name{};  // subscribers choose by its beginning
   std::string data{};
-  friend bool operator==(const EmittedEvent&, const EmittedEvent&) = default;
+  // What clients of lower machine levels get in place of `data` [U3]. The key is the highest level
+  // that gets those bytes. Servers keep it with the event, and subscribers never see it.
+  std::map<std::uint32_t, std::string> older_data{};
+
+  [[nodiscard]] const std::string& DataAt(std::uint32_t level) const {
+    const auto older = older_data.lower_bound(level);
+    return older == older_data.end() ? data : older->second;
+  }
+  friend bool operator==(const EmittedEvent& a, const EmittedEvent& b) {
+    return a.position == b.position && a.name == b.name && a.data == b.data;
+  }
   friend PAXOS_SERIALIZE(EmittedEvent, position, name, data);
 };
 

@@ -1,6 +1,7 @@
 // The newest events of a state machine, in order [E1]. They are part of the replicated state, so
 // every server has the same ones. They are kept encoded, in chunks. An event may be of any type
-// whose description begins with an EventPosition and a name.
+// whose description begins with an EventPosition and a name. If an EmittedEvent has `older_data`,
+// which it has only from kTermsLevel on, that follows its description.
 #pragma once
 
 #include <algorithm>
@@ -9,11 +10,26 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <type_traits>
+#include <utility>
 
 #include "paxos/codec/archive.h"
 #include "paxos/session/events.h"
 
 namespace paxos::detail {
+
+template <class Event>
+Result<Event> DecodeKeptEvent(std::string_view bytes) {
+  Result<Event> event(std::in_place);
+  BinaryReader reader(bytes);
+  reader.Read(*event);
+  if constexpr (std::is_same_v<Event, EmittedEvent>) {
+    if (reader.remaining() > 0) reader.Read(event->older_data);
+  }
+  reader.ExpectEnd();
+  if (!reader.ok()) event.SetError(reader.status());
+  return event;
+}
 
 class KeptEvents {
  public:
@@ -31,6 +47,9 @@ class KeptEvents {
     event.position.number = event.position.index == newest_.index ? newest_.number + 1 : 0;
     encoded_.clear();
     EncodeTo(event, &encoded_);
+    if constexpr (std::is_same_v<Event, EmittedEvent>) {
+      if (!event.older_data.empty()) EncodeTo(event.older_data, &encoded_);
+    }
     KeepEncoded(event.position);
     while (count_ > bounds.count || bytes_ > bounds.bytes) ForgetOldest();
   }
@@ -68,7 +87,7 @@ class KeptEvents {
     reader.Read(count);
     for (newest_ = forgotten_; count > 0 && reader.ok(); --count) {
       reader.Read(encoded_);
-      const auto event = Decode<Event>(encoded_);
+      const auto event = DecodeKeptEvent<Event>(encoded_);
       if (!event.has_value()) return "an event that cannot be read";
       if (event->position <= newest_) return "events out of order";
       KeepEncoded(event->position);

@@ -46,9 +46,11 @@ void Subscriptions::Answer(const Asker& asker, ReadEmitted read) {
   searched_bytes_ += events.CostBehind(read.after);
   EmittedPage page;
   std::size_t bytes = 0;
+  const std::uint32_t level = level_of_ ? level_of_(asker.connection) : UINT32_MAX;
   events.FillPage(read, calls_.applied(), page, [&](std::string_view event) {
     if (std::exchange(bytes, bytes + event.size()) >= kEventPageBytes) return false;
-    page.events.push_back(*Decode<EmittedEvent>(event));
+    EmittedEvent& added = page.events.emplace_back(*DecodeKeptEvent<EmittedEvent>(event));
+    added.data = added.DataAt(level);
     return true;
   });
   if (!page.events.empty() || page.more || page.compacted || read.wait.count() <= 0)

@@ -3,7 +3,9 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <utility>
 
 #include "paxos/session/apply_scheduler.h"
 #include "paxos/session/watchers.h"
@@ -21,6 +23,10 @@ class Subscriptions {
   Subscriptions(SessionServer& calls, const ApplyScheduler& apply,
                 const RequestTableOptions& bounds, Tell tell, HasRoom has_room);
 
+  // [U3] Tells the machine level at which a connection reads events. Otherwise that is the newest.
+  using LevelOf = std::function<std::uint32_t(ConnectionId connection)>;
+  void AskForLevelsBy(LevelOf level_of) { level_of_ = std::move(level_of); }
+
   void OnRequest(Instant now, const Asker& asker, ReadEmitted read);
   void OnDisconnect(ConnectionId connection) { watchers_.OnDisconnect(connection); }
 
@@ -37,6 +43,7 @@ class Subscriptions {
   const ApplyScheduler& apply_;
   const Tell tell_;
   const HasRoom has_room_;
+  LevelOf level_of_;
   Watchers<ReadEmitted> watchers_;
   Instant now_{};
   std::size_t searched_bytes_ = 0;  // in this turn

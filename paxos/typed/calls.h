@@ -5,6 +5,7 @@
 // it was sent. The byte 2 alone says that the machine's database has undone the call.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <stdexcept>
@@ -47,9 +48,9 @@ class Context : public CallContext {
   // Ends the wait of an earlier call, whose Apply returns MayWait<T>. Once for each call.
   template <class T>
   void Reply(const CallKey& to, const std::type_identity_t<T>& reply) {
-    std::optional<detail::ShapeCursor> cursor = agreed_.CursorForReply(typeid(T));
-    late_.push_back(
-        {to.session, to.seq, Bytes({detail::kUnderstood}, reply, cursor ? &*cursor : nullptr)});
+    std::string bytes{detail::kUnderstood};
+    Write(reply, &detail::ProgramShapes::calls, levels.machine, bytes);
+    late_.push_back({to.session, to.seq, std::move(bytes)});
     late_types_.push_back(&typeid(T));
   }
 
@@ -63,7 +64,11 @@ class Context : public CallContext {
     if constexpr (std::is_same_v<T, std::string_view> || std::is_same_v<T, const char*>) {
       Emit(std::move(name), std::string(data));
     } else {
-      events_.push_back({.name = std::move(name), .data = Bytes({}, data, nullptr)});
+      EmittedEvent event{.name = std::move(name)};
+      const unsigned newest =
+          Write(data, &detail::ProgramShapes::events, levels.machine, event.data);
+      if (newest > 0 && agreed_.shapes() != nullptr) AddOlderData(data, newest, event);
+      events_.push_back(std::move(event));
     }
   }
 
@@ -75,13 +80,30 @@ class Context : public CallContext {
           std::vector<EmittedEvent>& events)
       : CallContext(where), program_level_(program_level), agreed_(agreed), events_(events) {}
 
+  // Appends to `bytes`, and returns the highest class version that the value has.
   template <class T>
-  std::string Bytes(std::string bytes, const T& value, detail::ShapeCursor* cursor) const {
-    detail::CallWriter<detail::kAnyLevel> writer(&bytes, levels.machine, cursor);
-    if ((writer << value).newest_version() < program_level_) return bytes;
+  unsigned Write(const T& value, detail::KindList list, std::uint32_t level,
+                 std::string& bytes) const {
+    std::optional<detail::ShapeCursor> cursor = agreed_.CursorFor(list, typeid(T));
+    detail::CallWriter<detail::kAnyLevel> writer(&bytes, level, cursor ? &*cursor : nullptr);
+    if ((writer << value).newest_version() < program_level_) return writer.newest_version();
     throw std::logic_error(
         "a reply or event has a field that is Since<N>, or BOOST_CLASS_VERSION N - 1: give the "
         "machine a kLevel of at least N");
+  }
+
+  // [U3] A kept event does not say its type, so no server could write it anew for an older client.
+  template <class T>
+  void AddOlderData(const T& data, unsigned newest_version, EmittedEvent& event) const {
+    for (std::uint32_t level = std::min(levels.machine - 1, newest_version); level > 0; --level) {
+      std::string older;
+      try {
+        Write(data, &detail::ProgramShapes::events, level, older);
+      } catch (const std::exception&) {
+        return;  // its `serialize` has dropped that version
+      }
+      if (older != event.DataAt(level)) event.older_data[level] = std::move(older);
+    }
   }
 
   std::uint32_t program_level_;

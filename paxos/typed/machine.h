@@ -21,6 +21,8 @@
 //   std::optional<LogTime> NextTickDue() const   and   void OnTick(Context&)        a timer
 //   void OnCancel(const CallKey&, Context&)                         a waiting call is withdrawn
 //   void OnSessionsEnd(const std::vector<SessionId>&, Context&)     their waiting calls are gone
+//     A machine with an Apply that returns MayWait needs these two.
+//   using Emitted = std::variant<...>       the types of its events, which then have shapes [U3]
 //   static constexpr std::uint32_t kLevel   the program's machine level [U1]. A type of call or
 //                                           question with a kLevel is refused below that level.
 //   static constexpr bool kHasEqualSnapshots     whether Verify may compare the state [C4].
@@ -176,6 +178,7 @@ class Typed final : public ServiceMachine {
     return detail::CheckAgreedShapes(own(), agreed);
   }
   void UseShapes(std::string_view agreed) override { agreed_.Use(own(), agreed); }
+  [[nodiscard]] const detail::OwnShapes* own_shapes() const override { return &own(); }
 
   // ---- the state
   [[nodiscard]] bool HasEqualSnapshots() const override {
@@ -276,6 +279,11 @@ class Typed final : public ServiceMachine {
     if constexpr (std::is_void_v<Returned>) {
       detail::InvokeApply(*logic_, call, context);
     } else if constexpr (shape::kIs<Returned, MayWait>) {
+      static_assert(
+          Hooks::kHasOnCancel && Hooks::kHasOnSessionsEnd,
+          "a call that may wait also ends when its client withdraws it or leaves. Forget "
+          "the call in `void OnCancel(const quorate::CallKey&, quorate::Context&)` and in "
+          "`void OnSessionsEnd(const std::vector<quorate::SessionId>&, quorate::Context&)`");
       const Returned reply = detail::InvokeApply(*logic_, call, context);
       if (!reply) {
         if (awaited_.size() == kAwaitedMax) awaited_.erase(awaited_.begin());

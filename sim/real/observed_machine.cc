@@ -85,6 +85,9 @@ class ObservedMachine final : public ServiceMachine {
 
   // ---- the rest is passed on
   [[nodiscard]] std::string Shapes() const override { return real_->Shapes(); }
+  [[nodiscard]] const paxos::detail::OwnShapes* own_shapes() const override {
+    return real_->own_shapes();
+  }
   [[nodiscard]] Status CheckShapes(std::string_view agreed) const override {
     return real_->CheckShapes(agreed);
   }

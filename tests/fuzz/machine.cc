@@ -1,8 +1,8 @@
 // The state machine of the lock service: the commands that it applies, and the states that it
-// loads. And the calls of typed machines.
+// loads. And the calls and shapes of typed machines.
 #include "lockservice/objects/lock_table.h"
 #include "paxos/session/table.h"
-#include "paxos/typed/call_archive.h"
+#include "paxos/typed/shapes/program.h"
 #include "tests/fuzz/target.h"
 
 namespace fuzz {
@@ -164,12 +164,37 @@ Seeds TypedCalls() {
   return {paxos::EncodeValue(TypedCall{{leaf, leaf}, {}, std::tuple('x', Step::kTick, true)})};
 }
 
+struct TypedEcho {
+  using Call = std::variant<TypedCall, int>;
+  static TypedCall Apply(const auto& /*call*/) { return {}; }
+  void serialize(auto& /*archive*/, unsigned /*version*/) {}
+};
+
+// What a server does with the shapes that a client announces, and with those in the log.
+void RunShapes(std::string_view bytes) {
+  using paxos::detail::ProgramShapes;
+  const paxos::detail::OwnShapes& own = paxos::detail::ShapesOfServer<TypedEcho>();
+  const paxos::Result<ProgramShapes> other = paxos::detail::DecodeShapes(bytes);
+  if (!other) return;
+  PAXOS_CHECK("FUZZ", paxos::detail::EncodeShapes(*other) == bytes);
+  static_cast<void>(paxos::detail::CheckReads(own.shapes, *other));
+  if (other->calls.empty() || !CheckClientKind(own.shapes, *other, &ProgramShapes::calls, 0))
+    return;
+  paxos::detail::ShapeCursor cursor(own, *other, &ProgramShapes::calls, 0,
+                                    &paxos::detail::KindShape::reply);
+  const std::string reply = paxos::detail::kUnderstood + TypedCalls().front();
+  PAXOS_CHECK("FUZZ", own.rewrite_reply.front()(reply, cursor) == reply);
+}
+
+Seeds EchoShapes() { return {paxos::detail::ShapesOfServer<TypedEcho>().encoded}; }
+
 }  // namespace
 
 std::vector<Target> MachineTargets() {
   return {{"commands", [](std::string_view bytes) { RunCommands(bytes); }, Commands},
           {"state", RunState, States},
-          {"typed-call", RunTypedCall, TypedCalls}};
+          {"typed-call", RunTypedCall, TypedCalls},
+          {"shapes", RunShapes, EchoShapes}};
 }
 
 }  // namespace fuzz

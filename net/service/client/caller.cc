@@ -109,6 +109,7 @@ CallId Caller::AskAt(Instant now, const Inquiry& inquiry, Duration limit,
   const CallId id = Send(now, Encode(inquiry), KindOf(inquiry), limit, std::move(on_end));
   const bool is_for_machine =
       std::holds_alternative<Question>(inquiry) || std::holds_alternative<LocalInquiry>(inquiry);
+  if (std::holds_alternative<LocalInquiry>(inquiry)) SetShapes(id, shapes_of_program_);
   if (holds_questions_ && is_for_machine) held_[id] = {inquiry, detail::DeadlineIn(limit)};
   return id;
 }
@@ -116,18 +117,26 @@ CallId Caller::AskAt(Instant now, const Inquiry& inquiry, Duration limit,
 void Caller::PassQuestionsTo(Caller& reader) {
   for (const auto& [id, held] : std::exchange(held_, {})) {
     if (is_closed_ || !calls_.IsPending(id)) continue;
+    const std::string* const shapes = announcer_.ShapesOf(id);
     calls_.StopAsking(id);
     const Duration left = held.deadline == kNever ? kNoTimeLimit : held.deadline - net::Now();
     const CallId there = reader.Ask(held.inquiry, left, nullptr);
     reader.awaited_.find(there)->second = std::move(awaited_.extract(awaited_.find(id)).mapped());
+    reader.SetShapes(there, shapes);
     passed_[id] = [&reader, there] { reader.Cancel(there); };
   }
 }
 
 CallId Caller::Ask(const ReadEmitted& read, std::optional<Duration> limit,
                    Callback<std::string> on_end) {
-  return Send(net::Now(), Encode(AnyInquiry{read}), Kind::kQuestion,
-              limit.value_or(options_.timeout), std::move(on_end));
+  const CallId id = Send(net::Now(), Encode(AnyInquiry{read}), Kind::kQuestion,
+                         limit.value_or(options_.timeout), std::move(on_end));
+  SetShapes(id, shapes_of_program_);
+  return id;
+}
+
+void Caller::SetShapes(CallId call, const std::string* shapes) {
+  if (shapes != nullptr && !is_closed_) announcer_.Add(call, *shapes);
 }
 
 CallId Caller::AskForVerdict(Callback<std::string> on_end) {
@@ -216,8 +225,11 @@ void Caller::Close(std::function<void()> then) {
 Instant Caller::OnTurn(Instant now) {
   answered_at_.reset();
   AskWhatIsDue(now);
-  calls_.AdvanceAndSend(now,
-                        [this](RequestId id, const auto& body) { connection_.Send(id, body); });
+  calls_.AdvanceAndSend(now, [this](RequestId id, const auto& body) {
+    if (const auto notice = announcer_.BeforeSending(CallId(id.value()), body))
+      connection_.Send(detail::kShapesRequest, Question{Encode(*notice)});
+    connection_.Send(id, body);
+  });
   const SessionClientOutput todo = calls_.TakeOutput();
   if (todo.disconnect) Disconnect();
   if (todo.connect) Connect(*todo.connect);
@@ -274,6 +286,7 @@ Status Caller::CheckEpoch(std::string_view members_report) {
 
 void Caller::Deliver(EndedCall& ended) {
   if (!held_.empty()) held_.erase(ended.call);
+  announcer_.OnEnded(ended.call, calls_);
   const auto found = awaited_.find(ended.call);
   if (found == awaited_.end()) return;
   const auto removed = awaited_.extract(found);
@@ -309,6 +322,7 @@ void Caller::Disconnect() {
 
 void Caller::OnAccepted(ServerKind server) {
   errors_.OnConnected();
+  announcer_.OnConnected();
   attempts_ = 0;
   members_report_.clear();
   is_instance_owed_ = server == ServerKind::kChecksTies;
@@ -359,6 +373,7 @@ Status Caller::OnResponse(std::string_view payload) {
   }
   const auto response = paxos::detail::DecodeWithReasons<SessionResponse>(payload);
   if (!response) return response.error();
+  if (response->id == detail::kShapesRequest) return Status::Ok();
   if (response->id == kTieRequest) {
     OnInstance(response->answer);
     return Status::Ok();

@@ -14,6 +14,7 @@
 #include "net/runtime.h"
 #include "net/service/client/call_errors.h"
 #include "net/service/client/service_connection.h"
+#include "net/service/client/shapes_announcer.h"
 #include "net/service/future.h"
 #include "net/service/protocol.h"
 #include "paxos/session/ascending_map.h"
@@ -41,6 +42,10 @@ class Caller final : private net::TurnHandler {
   CallId CallAt(Instant now, std::string&& call, std::optional<Duration> limit,
                 Callback<std::string>&& on_end);
   CallId AskAt(Instant now, const Inquiry& inquiry, Duration limit, Callback<std::string>&& on_end);
+  // [U3] That call or question, which has just been made, is written in these shapes. Those of the
+  // program count for local reads and for events. Each is null, or outlives the caller.
+  void SetShapes(CallId call, const std::string* shapes);
+  void SetShapesOfProgram(const std::string* shapes) { shapes_of_program_ = shapes; }
   CallId AskForVerdict(Callback<std::string> on_end);
   CallId AskForOutline(Callback<std::string> on_end);
   void Cancel(CallId call);
@@ -140,6 +145,8 @@ class Caller final : private net::TurnHandler {
   bool holds_questions_ = false;
   std::map<CallId, Held> held_;
   std::map<CallId, std::function<void()>> passed_;  // each with what cancels it at the reader
+  const std::string* shapes_of_program_ = nullptr;
+  detail::ShapesAnnouncer announcer_;
   detail::ServiceConnection connection_;
 };
 

@@ -109,6 +109,7 @@ Server::Server(net::Runtime& runtime, const ServiceOptions& options, const Shell
              std::bind_front(&Server::TellIfRoom, this)),
       loop_(runtime, *this),
       ports_(*this, shell.log, &backups_),
+      typed_clients_(machine.own_shapes()),
       subscriptions_(
           sessions_, apply_, sessions.requests,
           [this](const Asker& to, SessionAnswer answer) {
@@ -120,6 +121,8 @@ Server::Server(net::Runtime& runtime, const ServiceOptions& options, const Shell
       on_members_(options.on_members) {
   sessions_.node().SliceBy(net::Slices{});  // for the reads that the loop answers itself
   ports_.LeadToLeaderOf(sessions_);
+  subscriptions_.AskForLevelsBy(
+      std::bind_front(&detail::TypedClients::LevelOfEvents, &typed_clients_));
   requests_.EndSessionsOfBackup(sessions.replica.membership);
   shell_.AmendStatusBy([this](NodeStatus& status) {
     if (first_start_)
@@ -246,6 +249,8 @@ void Server::TellPortsOfMembers() {
 Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) {
   if (const auto* question = std::get_if<Question>(&body))
     OnInquiry(asker, *question, is_admin);
+  else if (std::optional<Refused> refused = typed_clients_.OnRequest(asker, body))
+    OnAnswer(asker, *std::move(refused));
   else
     requests_.OnRequest(asker, body, is_admin);
   return Status::Ok();
@@ -254,6 +259,8 @@ Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, boo
 void Server::OnInquiry(const Asker& asker, const Question& question, bool is_admin) {
   if (asker.request == paxos::detail::kTieRequest)
     return requests_.OnTies(asker.connection, question.payload);
+  if (asker.request == detail::kShapesRequest)
+    return typed_clients_.OnNotice(asker.connection, question.payload);
   if (!apply_.Admit(asker.connection, question.payload.size()))
     return OnAnswer(asker, RetryReason::kOverloaded);
   const Result<AnyInquiry> inquiry = Decode<AnyInquiry>(question.payload);
@@ -264,6 +271,8 @@ void Server::OnInquiry(const Asker& asker, const Question& question, bool is_adm
       !IsOpenToAnyHost(ports_.HostOf(asker.connection), *inquiry, node().replica()))
     return OnAnswer(asker, Refused{"this takes the certificate of a server, or of user admin",
                                    ErrorReason::kForbidden});
+  if (std::optional<Refused> refused = typed_clients_.OnInquiry(asker, *inquiry))
+    return OnAnswer(asker, *std::move(refused));
   std::visit([&](const auto& asked) { On(asker, asked); }, *inquiry);
 }
 
@@ -276,6 +285,7 @@ void Server::OnClientGone(ConnectionId connection) {
   backups_.OnDisconnect(connection);
   requests_.OnDisconnect(connection);
   subscriptions_.OnDisconnect(connection);
+  typed_clients_.OnDisconnect(connection);
   apply_.OnDisconnect(connection);
   meters_.OnDisconnect(connection);
 }
@@ -297,6 +307,7 @@ void Server::OnAnswer(const Asker& asker, ServerAnswer answer) {
     apply_.OnPushedBack(asker.connection);
   meters_.OnAnswer(asker, answer);
   if (auto* refused = std::get_if<Refused>(&answer)) return TellIfRoom(asker, std::move(*refused));
+  typed_clients_.Adapt(asker, answer);
   EncodeTo(asker.request, &response_);
   AppendAnswer(answer, &response_);
   if (!SendResponse(asker))
@@ -363,6 +374,7 @@ std::string Server::EncodeFor(const Asker& asker, const Report& report) const {
 void Server::TellIfRoom(const Asker& asker, SessionAnswer answer) {
   if (std::holds_alternative<QuestionAnswered>(answer) && !ports_.HasRoom(asker.connection))
     answer = RetryReason::kOverloaded;
+  typed_clients_.Adapt(asker, answer);
   if (!SendAnswer(asker, answer)) OnAnswer(asker, Refused{TooLarge("the answer")});
 }
 

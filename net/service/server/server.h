@@ -18,6 +18,7 @@
 #include "net/service/server/request_meters.h"
 #include "net/service/server/session_requests.h"
 #include "net/service/server/setup.h"
+#include "net/service/server/typed_clients.h"
 #include "net/service/shell.h"
 #include "net/tls/tls.h"
 #include "paxos/session/apply_scheduler.h"
@@ -96,7 +97,8 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   bool TakeCall(const Asker& asker, const CallKey& key, std::string_view command,
                 bool is_admin) override {
     meters_.OnCall(asker, requests_.TimeOfCalls());
-    return requests_.TakeCall(asker, key, command, is_admin);
+    return !typed_clients_.Watches(asker.connection) &&
+           requests_.TakeCall(asker, key, command, is_admin);
   }
   void OnInquiry(const Asker& asker, const Question& question, bool is_admin);
   void OnClient(ConnectionId connection) override { ports_.Send({connection}, MembersNews()); }
@@ -134,6 +136,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   Loop loop_;
   paxos::detail::Backups backups_{sessions_};
   ClientPorts ports_;
+  detail::TypedClients typed_clients_;
   detail::SessionRequests requests_{sessions_, apply_, ports_, *this};
   paxos::detail::Subscriptions subscriptions_;
   detail::LeadReporter lead_;

@@ -87,6 +87,9 @@ class WatchedMachine final : public ServiceMachine {
   [[nodiscard]] Status CheckShapes(std::string_view agreed) const override {
     return machine_->CheckShapes(agreed);
   }
+  [[nodiscard]] const paxos::detail::OwnShapes* own_shapes() const override {
+    return machine_->own_shapes();
+  }
   void UseShapes(std::string_view agreed) override { machine_->UseShapes(agreed); }
   void OnNewShapes(std::string_view agreed) override { machine_->OnNewShapes(agreed); }
 

@@ -32,11 +32,11 @@ bool AgreedShapes::Have(KindList list, std::size_t kind) const {
   return kind < kinds.size() && !kinds[kind].is_retired;
 }
 
-std::optional<ShapeCursor> AgreedShapes::CursorForReply(const std::type_info& type) const {
-  for (std::size_t kind = 0; HoldBack() && kind < shapes_->calls.size(); ++kind) {
-    if (!shapes_->calls[kind].is_retired &&
-        *newer_->types[newer_->shapes.calls.at(kind).reply] == type)
-      return CursorAt(&ProgramShapes::calls, kind, &KindShape::reply);
+std::optional<ShapeCursor> AgreedShapes::CursorFor(KindList list,
+                                                   const std::type_info& type) const {
+  for (std::size_t kind = 0; HoldBack() && kind < (newer_->shapes.*list).size(); ++kind) {
+    if (Have(list, kind) && *newer_->types[(newer_->shapes.*list)[kind].reply] == type)
+      return CursorAt(list, kind, &KindShape::reply);
   }
   return std::nullopt;
 }

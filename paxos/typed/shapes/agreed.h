@@ -37,8 +37,9 @@ class AgreedShapes {
     if (!HoldBack() || !Have(list, kind)) return std::nullopt;
     return ShapeCursor(*newer_, *shapes_, list, kind, part);
   }
-  // For a late reply, whose call is not at hand: that of the first kind with such a reply.
-  [[nodiscard]] std::optional<ShapeCursor> CursorForReply(const std::type_info& type) const;
+  // For a late reply or an event, whose kind is not at hand: the first kind with that type.
+  [[nodiscard]] std::optional<ShapeCursor> CursorFor(KindList list,
+                                                     const std::type_info& type) const;
 
  private:
   [[nodiscard]] bool Have(KindList list, std::size_t kind) const;

@@ -46,19 +46,20 @@ class ShapeComparison {
   void CompareKind(KindList list, std::size_t kind) {
     const KindShape& own = (own_.*list)[kind];
     const KindShape& other = (other_.*list)[kind];
-    // No question is in the log, so a question may be retired and emptied at once.
-    const bool is_gone = other.is_retired || (own.is_retired && list == &ProgramShapes::questions);
+    // Only calls are in the log, so another kind may be retired and emptied at once.
+    const bool is_gone = other.is_retired || (own.is_retired && list != &ProgramShapes::calls);
     if (is_gone || change_) return;
     const std::string title = std::string(WordFor(list)) + " " + NameOfShape(other_, other.request);
     ComparePosition(RequestsOf(own_.*list), RequestsOf(other_.*list), kind,
-                    list == &ProgramShapes::calls ? "the variant Call" : "the variant Question");
+                    std::string("the variant of ") + WordFor(list) + "s");
     if (is_agreed_ && own.level > other.level) {
       Refuse(Contrast("the kLevel of the " + title, std::to_string(own.level),
                       std::to_string(other.level)),
              "Leave the kLevel of an existing kind as it is");
     }
     has_newer_version_ = false;
-    CompareFrom(own.reply, other.reply, "the reply to the " + title);
+    CompareFrom(own.reply, other.reply,
+                (own.reply == own.request ? "the " : "the reply to the ") + title);
     has_newer_reply_ = has_newer_version_;
     CompareFrom(own.request, other.request, "the " + title);
     if (change_ && own.is_retired && change_->way_on != kKeepPositions)
@@ -81,6 +82,7 @@ class ShapeComparison {
   };
 
   static const char* WordFor(KindList list) {
+    if (list == &ProgramShapes::events) return "event";
     return list == &ProgramShapes::calls ? "call" : "question";
   }
   static ShapeIds RequestsOf(const std::vector<KindShape>& kinds) {
@@ -223,6 +225,7 @@ Status CheckReads(const ProgramShapes& own, const ProgramShapes& agreed) {
   ShapeComparison comparison(own, agreed, ShapeComparison::Other::kAgreed);
   comparison.CompareKinds(&ProgramShapes::calls);
   comparison.CompareKinds(&ProgramShapes::questions);
+  comparison.CompareKinds(&ProgramShapes::events);
   if (own.state && agreed.state) comparison.CompareFrom(*own.state, *agreed.state, "the state");
   const std::optional<ShapeChange>& change = comparison.change();
   if (!change) return Status::Ok();

@@ -15,7 +15,7 @@ namespace paxos::detail {
 // names the type, the change and the way on.
 Status CheckReads(const ProgramShapes& own, const ProgramShapes& agreed);
 
-// The calls or the questions of a program.
+// The calls, the questions or the events of a program.
 using KindList = std::vector<KindShape> ProgramShapes::*;
 
 // A client may be older or newer than a server, so only what both have is compared.

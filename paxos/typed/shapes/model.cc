@@ -37,7 +37,8 @@ bool AreWellFormed(const ProgramShapes& shapes) {
   };
   return shapes.level >= 1 && std::ranges::all_of(shapes.types, is_type) &&
          std::ranges::all_of(shapes.calls, is_kind) &&
-         std::ranges::all_of(shapes.questions, is_kind) && (!shapes.state || is_id(*shapes.state));
+         std::ranges::all_of(shapes.questions, is_kind) &&
+         std::ranges::all_of(shapes.events, is_kind) && (!shapes.state || is_id(*shapes.state));
 }
 
 // Each step adds a byte, so it also ends in a graph that a stranger has made.

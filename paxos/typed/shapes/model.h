@@ -1,5 +1,5 @@
-// The *shapes* of a program [U3]: what `serialize` visits in each of its calls, questions and
-// replies, and in its state. They are a graph, so that a type may contain itself.
+// The *shapes* of a program [U3]: what `serialize` visits in each of its calls, questions,
+// replies and events, and in its state. They are a graph, so that a type may contain itself.
 //
 //   struct Put { std::string key; std::vector<int> values; };     void Apply(const Put&);
 //
@@ -54,7 +54,7 @@ struct TypeShape {
   friend PAXOS_SERIALIZE(TypeShape, kind, form, name, number, parts, versions);
 };
 
-// A kind of call or question: one alternative of the machine's `Call` or `Question`.
+// One alternative of the machine's `Call`, `Question` or `Emitted`.
 struct KindShape {
   ShapeId request = 0;
   ShapeId reply = 0;
@@ -69,9 +69,10 @@ struct ProgramShapes {
   std::vector<TypeShape> types{};
   std::vector<KindShape> calls{};
   std::vector<KindShape> questions{};
-  std::optional<ShapeId> state{};  // none: it is on disk, or these are the shapes of a client
+  std::vector<KindShape> events{};  // each has its type as the request and as the reply
+  std::optional<ShapeId> state{};   // none: it is on disk, or these are the shapes of a client
   friend bool operator==(const ProgramShapes&, const ProgramShapes&) = default;
-  friend PAXOS_SERIALIZE(ProgramShapes, level, types, calls, questions, state);
+  friend PAXOS_SERIALIZE(ProgramShapes, level, types, calls, questions, events, state);
 };
 
 inline constexpr std::size_t kShapesBytesMax = std::size_t{1} << 20;

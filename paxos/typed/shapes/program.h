@@ -2,6 +2,8 @@
 // in a process.
 #pragma once
 
+#include <exception>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -48,6 +50,12 @@ KindShape AddKind(ShapeBuilder& builder) {
           .is_retired = IsRetired<Request>()};
 }
 
+template <class Event>
+KindShape AddEvent(ShapeBuilder& builder) {
+  const ShapeId id = FieldProbe<ShapeUse::kReply>::AddShape<Event>(builder);
+  return {.request = id, .reply = id, .is_retired = IsRetired<Event>()};
+}
+
 template <class Logic>
 ShapeBuilder BuildKinds() {
   ShapeBuilder builder;
@@ -66,6 +74,11 @@ ShapeBuilder BuildKinds() {
     const KindShape kind = AddKind<Question, Answer>(builder);
     builder.shapes().questions.push_back(kind);
   });
+  if constexpr (requires { typename Logic::Emitted; }) {
+    [&]<class... Events>(std::type_identity<std::variant<Events...>> /*all*/) {
+      builder.shapes().events = {AddEvent<Events>(builder)...};
+    }(std::type_identity<AsVariant<typename Logic::Emitted>>{});
+  }
   return builder;
 }
 
@@ -75,32 +88,44 @@ std::string RewriteReply(std::string_view reply, [[maybe_unused]] ShapeCursor& c
   if constexpr (!LeafValue<Reply> && !std::is_pointer_v<Reply> &&
                 std::is_default_constructible_v<Reply>) {
     if (!reply.starts_with(kUnderstood)) return std::string(reply);
-    Reply value{};
-    CallReader<kAnyLevel> reader(reply.substr(1), kAnyLevel);
-    if ((reader >> value).Finish().ok()) {
+    try {
+      const auto value = std::make_unique<Reply>();
+      CallReader<kAnyLevel> reader(reply.substr(1), kAnyLevel);
+      if (!(reader >> *value).Finish().ok()) return std::string(reply);
       // It gains no field that the level of the log has left out.
       std::string older{kUnderstood};
-      CallWriter<kAnyLevel>(&older, reader.newest_version() + 1, &cursor) << value;
+      CallWriter<kAnyLevel>(&older, reader.newest_version() + 1, &cursor) << *value;
       return older;
+    } catch (const std::exception&) {
+      return std::string(reply);  // its `serialize` has dropped the client's version
     }
   }
   return std::string(reply);
 }
 
+// These two are never destroyed, since the threads of a global Service may use them during `exit`.
 template <class Logic>
 const OwnShapes& ShapesOfServer() {
-  static const OwnShapes own = [] {
+  static const OwnShapes* const own = [] {
     ShapeBuilder builder = BuildKinds<Logic>();
     if constexpr (!std::is_base_of_v<DiskState, Logic>) AddStateShape<Logic>(builder);
-    OwnShapes built{builder.shapes(), EncodeShapes(builder.shapes()), builder.types()};
+    auto* built = new OwnShapes{builder.shapes(), EncodeShapes(builder.shapes()), builder.types()};
     ForEachCall<Logic>(
-        [&]<class Call, class Reply>() { built.rewrite_reply.push_back(&RewriteReply<Reply>); });
+        [&]<class Call, class Reply>() { built->rewrite_reply.push_back(&RewriteReply<Reply>); });
     ForEachQuestion<Logic>([&]<class Question, class Answer>() {
-      built.rewrite_answer.push_back(&RewriteReply<Answer>);
+      built->rewrite_answer.push_back(&RewriteReply<Answer>);
     });
     return built;
   }();
-  return own;
+  return *own;
+}
+
+// Encoded, and without the state.
+template <class Logic>
+const std::string& ShapesOfClient() {
+  static const std::string* const encoded =
+      new std::string(EncodeShapes(BuildKinds<Logic>().shapes()));
+  return *encoded;
 }
 
 }  // namespace paxos::detail

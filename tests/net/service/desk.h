@@ -36,6 +36,10 @@ struct Desk {
   }
   [[nodiscard]] std::size_t Answer(std::monostate /*question*/) const { return waiting.size(); }
   void OnCancel(const CallKey& call, Context& /*context*/) { waiting.erase(call); }
+  void OnSessionsEnd(const std::vector<SessionId>& ended, Context& /*context*/) {
+    for (const SessionId id : ended)
+      std::erase_if(waiting, [id](const CallKey& call) { return call.session == id; });
+  }
 
   void serialize(auto& archive, unsigned /*version*/) { archive& rings& waiting; }
   int rings = 0;

@@ -184,6 +184,8 @@ struct Careless {
   }
   [[nodiscard]] static std::optional<LogTime> NextTickDue() { return LogTime{}; }
   static void OnTick(auto& context) { context.template Reply<std::string>({}, "no number"); }
+  static void OnCancel(const CallKey& /*call*/, Context& /*context*/) {}
+  static void OnSessionsEnd(const std::vector<SessionId>& /*ended*/, Context& /*context*/) {}
   void serialize(auto& /*archive*/, unsigned /*version*/) {}
 };
 

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "paxos/session/kept_events.h"
 #include "paxos/typed/machine.h"
 
 namespace shapes_test {
@@ -88,7 +89,7 @@ TEST(ShapesTest, U3_AReorderedVariantIsRefused) {
   EXPECT_EQ(
       (RefusalOfCalls<std::variant<Withdraw, Deposit>, std::variant<Deposit, Withdraw>>()),
       "this program would misread the cluster's data: the position of Withdraw in the variant "
-      "Call is 1 in the cluster, and 2 in this program. Keep each type at its position, and "
+      "of calls is 1 in the cluster, and 2 in this program. Keep each type at its position, and "
       "add new types at the end. The former version can still run");
 }
 
@@ -199,6 +200,41 @@ TEST(ShapesTest, U3_LateRepliesAndAnswersKeepToTheAgreedShapes) {
   EXPECT_EQ(newer.Answer(question), older.Answer(question));
 }
 
+template <class Event>
+struct Emitting : Program<int, int, 3> {
+  using Emitted = Event;
+  static void Apply(int /*call*/, Context& context) { context.Emit("event", Event{}); }
+};
+template <class Event>
+EmittedEvent EventOf(Typed<Emitting<Event>> machine) {
+  machine.Apply({.levels = {.machine = 3}}, EncodeCall<Emitting<Event>>(0));
+  std::vector<EmittedEvent> events;
+  machine.TakeEvents(events);
+  return events.at(0);
+}
+
+TEST(ShapesTest, U3_EventsKeepToTheAgreedShapes) {
+  EXPECT_TRUE(Says(Refusal<Emitting<Add>, Emitting<Deposit>>(), "in the event Add"));
+  EXPECT_EQ(EventOf(Upgraded<Emitting<Add>, Emitting<AddTimes>>()).data, EncodeValue(Add{}));
+}
+
+TEST(ShapesTest, U3_AnEventIsKeptWithItsOlderDataOnceTheLogHasShapes) {
+  EXPECT_TRUE(EventOf(Typed<Emitting<AddTimes>>()).older_data.empty());
+  EmittedEvent event = EventOf(Upgraded<Emitting<AddTimes>, Emitting<AddTimes>>());
+  EXPECT_EQ(event.DataAt(1), EncodeValue(Add{}));
+  EXPECT_EQ(event.DataAt(2), EncodeValue(AddTimes{}));
+
+  detail::KeptEvents kept;
+  event.position.index = CommandIndex{7};
+  kept.Keep(event, {.count = 1, .bytes = 100});
+  std::string saved;
+  kept.Save(saved);
+  using namespace std::string_literals;
+  EXPECT_EQ(saved, "\0\0\1\x11\7\0\5event\3\1\0\2\1\1\2\0\0"s);
+  BinaryReader reader(saved);
+  EXPECT_EQ(detail::KeptEvents().LoadAs<EmittedEvent>(reader), nullptr);
+}
+
 template <bool kFirstIsDefault>
 struct Either {
   bool is_first = kFirstIsDefault;
@@ -295,7 +331,7 @@ TEST(ShapesTest, U3_TheBytesOfShapesStay) {
             "696e743806436f6c6f7572000000000675696e743634215374726f6e6749643c53657373696f6e5461672c"
             "756e7369676e65646c6f6e673e00000001036d6170000001090003000000020a0b000006737472696e6700"
             "00000001086f7074696f6e616c0000010c000007666c6f617436340000000002000002010e000011696e74"
-            "3634206f6620312f3130303020730000000005000201000302010005020100080201000d0201000000");
+            "3634206f6620312f3130303020730000000005000201000302010005020100080201000d020100000000");
 }
 
 TEST(ShapesTest, DamagedShapesAreRefusedOrCanBeCompared) {

@@ -51,6 +51,7 @@ class Jobs : public quorate::SqliteState {
  public:
   using Call = std::variant<Put, Take, Finish>;
   using Question = std::string;  // a queue
+  using Emitted = Change;        // its events
 
   Jobs()
       : SqliteState(R"(
