@@ -91,11 +91,13 @@ inline constexpr const char* kZonesDiffer =
 inline const char* WhyServersDiffer(std::string_view sql) {
   if (NamesTimeZone(sql)) return kZonesDiffer;
   const std::string words = WordsOfSql(sql);
-  const auto has_pragma = [&words](std::initializer_list<std::string> names) {
-    return std::ranges::any_of(names, [&words](const std::string& name) {
-      return words.starts_with(" pragma " + name + " ") ||
-             words.starts_with(" pragma main " + name + " ") ||
-             HasAnyOf(words, {(" pragma_" + name + " ").c_str()});
+  const std::vector<SqlToken> tokens = SplitSql(sql);
+  SqlToken pragma;
+  if (tokens.size() > 1 && tokens[0].Is("pragma"))
+    pragma = tokens[tokens.size() > 3 && tokens[2].Is(".") ? 3 : 1];
+  const auto has_pragma = [&](std::initializer_list<std::string> names) {
+    return std::ranges::any_of(names, [&](const std::string& name) {
+      return pragma.Is(name) || HasAnyOf(words, {(" pragma_" + name + " ").c_str()});
     });
   };
   if (has_pragma({"count_changes", "locking_mode", "trusted_schema"}))
