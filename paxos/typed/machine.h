@@ -42,6 +42,7 @@
 #include "paxos/typed/calls.h"
 #include "paxos/typed/hooks.h"
 #include "paxos/typed/shapes/program.h"
+#include "paxos/typed/state/agreed.h"
 #include "paxos/typed/state_archive.h"
 #include "quorate/machine.h"
 
@@ -55,6 +56,7 @@ class Typed final : public ServiceMachine {
   static constexpr bool kIsOnDisk = std::is_base_of_v<DiskState, Logic>;
   static constexpr std::uint32_t kLevel = detail::LevelOfType<Logic>();
   using Calls = detail::AsVariant<typename Logic::Call>;
+  using Form = detail::AgreedState<Logic, kLevel>;
   using Hooks = detail::HooksOf<Logic>;
 
  public:
@@ -121,7 +123,10 @@ class Typed final : public ServiceMachine {
 
   // ---- the optional members
   void BeforeCommand([[maybe_unused]] const ApplyContext& where) override {
-    if constexpr (kIsOnDisk) disk_state()->EnterCommand(where);
+    if constexpr (kIsOnDisk)
+      disk_state()->EnterCommand(where);
+    else if (auto settled = form_.OnLogLevel(*logic_, where.levels.machine))
+      logic_ = std::move(settled);
   }
   [[nodiscard]] std::optional<LogTime> NextTickDue() const override {
     if constexpr (Hooks::kHasTimer) return logic().NextTickDue();
@@ -175,9 +180,20 @@ class Typed final : public ServiceMachine {
   // ---- the shapes [U3]
   [[nodiscard]] std::string Shapes() const override { return own().encoded; }
   [[nodiscard]] Status CheckShapes(std::string_view agreed) const override {
-    return detail::CheckAgreedShapes(own(), agreed);
+    Status reads = detail::CheckAgreedShapes(own(), agreed);
+    if constexpr (!kIsOnDisk) return reads.ok() ? Form::Check(own(), agreed) : reads;
+    return reads;
   }
-  void UseShapes(std::string_view agreed) override { agreed_.Use(own(), agreed); }
+  void UseShapes(std::string_view agreed) override {
+    agreed_.Use(own(), agreed);
+    if constexpr (!kIsOnDisk) form_.Use(own(), agreed_.shapes());
+  }
+  void OnNewShapes(std::string_view agreed) override {
+    if constexpr (!kIsOnDisk) {
+      if (auto settled = form_.WithoutNewFields(*logic_)) logic_ = std::move(settled);
+    }
+    UseShapes(agreed);
+  }
   [[nodiscard]] const detail::OwnShapes* own_shapes() const override { return &own(); }
 
   // ---- the state
@@ -195,15 +211,15 @@ class Typed final : public ServiceMachine {
       return sink(SnapshotOf(*database_.Around(*logic_)));
     } else {
       constexpr bool kVouches = requires { Logic::kHasEqualSnapshots; };
-      return detail::SaveState(
-          *logic_, kLevel, {detail::CurrentSavePurpose(), kVouches && HasEqualSnapshots()}, sink);
+      return form_.Save(own(), *logic_,
+                        {detail::CurrentSavePurpose(), kVouches && HasEqualSnapshots()}, sink);
     }
   }
   Status RestoreFrom(StateSource& snapshot) override {
     if constexpr (kIsOnDisk) {
       return RestoreInto(*disk_state(), snapshot);
     } else {
-      auto restored = detail::LoadState<Logic>(kLevel, snapshot);
+      auto restored = form_.Load(snapshot);
       if (!restored) return restored.error();
       logic_ = *std::move(restored);
       return Status::Ok();
@@ -223,6 +239,7 @@ class Typed final : public ServiceMachine {
   void Swap(SessionStateMachine& other) override {
     logic_.swap(dynamic_cast<Typed&>(other).logic_);
     std::swap(agreed_, dynamic_cast<Typed&>(other).agreed_);
+    std::swap(form_, dynamic_cast<Typed&>(other).form_);
   }
 
  private:
@@ -300,6 +317,7 @@ class Typed final : public ServiceMachine {
   std::unique_ptr<Logic> logic_;
   mutable detail::MigratingState database_;  // only on disk
   detail::AgreedShapes agreed_;
+  Form form_;  // of the snapshots of a state in memory
   std::vector<EmittedEvent> events_;
   // What waiting calls expect. It is no part of the state, and only serves to point out a mistake.
   static constexpr std::size_t kAwaitedMax = 1024;

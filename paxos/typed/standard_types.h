@@ -29,6 +29,7 @@
 #include <variant>
 
 #include "paxos/codec/named.h"
+#include "paxos/codec/shape.h"
 
 namespace paxos {
 
@@ -38,6 +39,17 @@ void serialize(Archive& ar, NamedValue<T>& named, unsigned /*version*/) {
   ar& boost::serialization::make_nvp(named.name, named.value);
 }
 
+namespace detail {
+
+template <class T>
+concept OrderedNodes = shape::kIs<T, std::set> || shape::kIs<T, std::multiset> ||
+    shape::kIs<T, std::map> || shape::kIs<T, std::multimap>;
+
+template <class T>
+concept HashedNodes = shape::kIs<T, std::unordered_set> || shape::kIs<T, std::unordered_multiset> ||
+    shape::kIs<T, std::unordered_map> || shape::kIs<T, std::unordered_multimap>;
+
+}  // namespace detail
 }  // namespace paxos
 
 namespace boost::serialization {

@@ -19,8 +19,11 @@
 #include "paxos/typed/described.h"
 #include "paxos/typed/standard_types.h"
 #include "paxos/typed/state/archives.h"
+#include "paxos/typed/state/classes.h"
 #include "paxos/typed/state/containers.h"
+#include "paxos/typed/state/fields.h"
 #include "paxos/typed/state/long_doubles.h"
+#include "paxos/typed/state/orders.h"
 #include "paxos/typed/state/pointers.h"
 #include "paxos/typed/state/values.h"
 
@@ -48,7 +51,7 @@ struct StateWriter {
   friend PAXOS_SERIALIZE(StateWriter, format, level, archive_version, abi);
 };
 
-inline Result<StateForm> CheckWriter(StateSource& snapshot, const StateWriter& own) {
+inline Result<StateHeading> CheckWriter(StateSource& snapshot, const StateWriter& own) {
   const auto foreign = [](const std::string& why) { return Status(ErrorCode::kForeign, why); };
   const Result<std::string> record = snapshot.ReadRecord();
   const Result<StateWriter> writer = record ? Decode<StateWriter>(*record) : record.error();
@@ -65,7 +68,8 @@ inline Result<StateForm> CheckWriter(StateSource& snapshot, const StateWriter& o
     return foreign(
         "it was written with a newer Boost.Serialization: build this server with that one too");
   }
-  if (writer->abi == own.abi) return is_first_form ? StateForm::kFirst : StateForm::kExact;
+  if (writer->abi == own.abi)
+    return StateHeading{is_first_form ? StateForm::kFirst : StateForm::kExact, writer->level};
   return foreign(
       "it was written on a machine with another byte order or word size, and Boost's binary "
       "archives are not portable: run all servers on one architecture");
@@ -82,18 +86,20 @@ inline std::string WhyBoostRefuses(const boost::archive::archive_exception& erro
   return error.what() + (". The last smart pointer was to " + NameOfType(*archive.last_pointee()));
 }
 
-// kInternal: the state could not come back as it is, and the message says why.
+inline Status Discard(std::string_view /*bytes*/) { return Status::Ok(); }
+
+// As SaveState, but without the trial of orders.h.
 template <class State>
-Status SaveState(const State& state, std::uint32_t level, const StateOutput::Terms& terms,
-                 const FrozenState::Sink& sink) {
+Result<StateNotes> WriteState(const State& state, std::uint32_t level,
+                              const StateOutput::Terms& terms, const FrozenState::Sink& sink) {
   const StateForm form = terms.purpose.AllowsExactForms() ? StateForm::kExact : StateForm::kFirst;
   const StateWriter writer{.format = FormatOf(form), .level = level};
   if (Status s = WriteRecord(sink, Encode(writer)); !s.ok()) return s;
   const auto refusal = [](const std::string& why) {
     return Status(ErrorCode::kInternal, why).Annotate(NameOfType(typeid(State)));
   };
-  SinkBuffer buffer(sink);
-  StateOutput archive(buffer, terms);
+  SinkBuffer buffer(sink, terms.is_for_digest ? 0 : kStatePieceBytes);
+  StateOutput archive(buffer, level, terms);
   try {
     archive << state;
     if (archive.has_quad() && form == StateForm::kExact) archive << kQuadsMark;
@@ -107,19 +113,26 @@ Status SaveState(const State& state, std::uint32_t level, const StateOutput::Ter
   } catch (const boost::archive::archive_exception& error) {
     if (buffer.Flush().ok()) return refusal(WhyBoostRefuses(error, archive));
   }
-  return buffer.Flush();
+  if (const std::type_info* const target = archive.tracking().FindBitwiseTarget()) {
+    return refusal("a pointer leads into a vector or an array of " + NameOfType(*target) +
+                   ", which Boost copies as a whole. It would come back as a pointer to a copy, so "
+                   "keep an index instead");
+  }
+  if (const Status& flushed = buffer.Flush(); !flushed.ok()) return flushed;
+  return archive.notes();
 }
 
 // Throws StateTooDeep, and then leaves `snapshot` as it was.
 template <class State>
-Status LoadOnThisStack(State& state, StateForm form, StateSource& snapshot) {
+Status LoadOnThisStack(State& state, StateHeading heading, LoadPurpose purpose,
+                       StateSource& snapshot) {
   constexpr const char* kAdvice =
       ". If you have changed a class of the state, raise its BOOST_CLASS_VERSION, and let its "
       "serialize read the older versions too";
   StateSource rest = snapshot;
   SourceBuffer buffer(rest);
   try {
-    StateInput archive(buffer, form);
+    StateInput archive(buffer, heading, purpose);
     archive >> state;
     if (HasForeignLongDouble(archive, buffer)) {
       return {ErrorCode::kForeign,
@@ -128,6 +141,8 @@ Status LoadOnThisStack(State& state, StateForm form, StateSource& snapshot) {
     }
   } catch (const StateTooDeep&) {
     throw;
+  } catch (const StateRefused& refused) {
+    return {ErrorCode::kForeign, refused.what()};
   } catch (const std::exception& error) {
     return {ErrorCode::kForeign,
             std::string("serialize cannot read it: ") + error.what() + kAdvice};
@@ -142,15 +157,16 @@ Status LoadOnThisStack(State& state, StateForm form, StateSource& snapshot) {
 // fit is loaded anew on a large stack. Boost leaks the objects that it was in the middle of, which
 // is why a process tries the small stack in vain only once.
 template <class State>
-Result<std::unique_ptr<State>> LoadState(std::uint32_t level, StateSource& snapshot) {
-  const Result<StateForm> form = CheckWriter(snapshot, {.level = level});
-  if (!form) return form.error();
+Result<std::unique_ptr<State>> LoadState(std::uint32_t level, StateSource& snapshot,
+                                         LoadPurpose purpose = LoadPurpose::kRestore) {
+  const Result<StateHeading> heading = CheckWriter(snapshot, {.level = level});
+  if (!heading) return heading.error();
   static std::atomic<bool> needs_large_stack = false;
   std::unique_ptr<State> state;
   const auto load = [&]() -> Status {
     try {
       state = std::make_unique<State>();
-      return LoadOnThisStack(*state, *form, snapshot);
+      return LoadOnThisStack(*state, *heading, purpose, snapshot);
     } catch (const StateTooDeep& deep) {
       needs_large_stack = true;
       return {ErrorCode::kOverloaded, deep.what()};
@@ -161,6 +177,38 @@ Result<std::unique_ptr<State>> LoadState(std::uint32_t level, StateSource& snaps
   if (loaded.code() == ErrorCode::kOverloaded) loaded = RunOnLargeStack(load);
   if (!loaded.ok()) return loaded;
   return state;
+}
+
+// The state as it comes back from a snapshot of that level. kInternal: it does not.
+template <class State>
+Result<std::unique_ptr<State>> CopyState(const State& state, std::uint32_t level,
+                                         LoadPurpose purpose) {
+  const Result<std::string> bytes = ReadAll([&](const FrozenState::Sink& sink) {
+    const Result<StateNotes> notes = WriteState(state, level, {}, sink);
+    return notes ? Status::Ok() : notes.error();
+  });
+  if (!bytes) return bytes.error();
+  StateSource source(*bytes);
+  Result<std::unique_ptr<State>> copy = LoadState<State>(level, source, purpose);
+  if (copy) return copy;
+  return Status(ErrorCode::kInternal, copy.error().message()).Annotate(NameOfType(typeid(State)));
+}
+
+// The snapshot records `level`, and has the fields of that level. kInternal: the state could not
+// come back as it is, and the message says why.
+template <class State>
+Status SaveState(const State& state, std::uint32_t level, const StateOutput::Terms& terms,
+                 const FrozenState::Sink& sink) {
+  const Result<StateNotes> saved = WriteState(state, level, terms, sink);
+  if (!saved) return saved.error();
+  if (saved->orders.empty() || terms.purpose.is_compared) return Status::Ok();
+  const Result<std::unique_ptr<State>> copy = CopyState(state, level, LoadPurpose::kTrial);
+  Result<StateNotes> loaded = copy ? WriteState(**copy, level, terms, Discard) : copy.error();
+  if (!loaded) return loaded.error();
+  for (const auto& [container, digest] : saved->orders)
+    if (loaded->orders[container] != digest)
+      return {ErrorCode::kInternal, WhyOrderIsLost(*container)};
+  return Status::Ok();
 }
 
 }  // namespace paxos::detail

@@ -59,6 +59,13 @@ class ShapeBuilder {
     shapes_.types[id] = std::move(described);
     return id;
   }
+  // A shape that stands for no C++ type.
+  ShapeId Append(TypeShape shape) {
+    types_.push_back(&typeid(TypeShape));
+    uses_.push_back(ShapeUse::kState);
+    shapes_.types.push_back(std::move(shape));
+    return static_cast<ShapeId>(types_.size() - 1);
+  }
   // The field that ends a class whose `serialize` threw.
   ShapeId AddUnseen() {
     return Add(typeid(void), ShapeUse::kState,

@@ -20,42 +20,9 @@
 #include "paxos/codec/shape.h"
 #include "paxos/typed/standard_types.h"
 #include "paxos/typed/state/archives.h"
+#include "paxos/typed/state/orders.h"
 
 namespace paxos::detail {
-
-// ---- what cannot be compared
-
-template <class T>
-inline constexpr bool kHasAddress = std::is_pointer_v<T>;
-template <class T, std::size_t kSize>
-inline constexpr bool kHasAddress<std::array<T, kSize>> = kHasAddress<T>;
-template <template <class...> class Template, class... Parts>
-inline constexpr bool kHasAddress<Template<Parts...>> = [] {
-  using T = Template<Parts...>;
-  constexpr bool kComparesParts = shape::kIs<T, std::pair> || shape::kIs<T, std::tuple> ||
-                                  shape::kIs<T, std::optional> || shape::kIs<T, std::variant> ||
-                                  shape::kIs<T, std::vector>;
-  return shape::kIs<T, std::shared_ptr> || shape::kIs<T, std::unique_ptr> ||
-         shape::kIs<T, std::weak_ptr> || (kComparesParts && (kHasAddress<Parts> || ...));
-}();
-
-template <class T, class Order = typename T::key_compare>
-inline constexpr bool kHasPlainOrder =
-    shape::kIs<Order, std::less> || shape::kIs<Order, std::greater> ||
-    shape::kIs<Order, std::owner_less>;
-
-// The order of its elements does not follow from their values.
-template <class T>
-concept HasOwnOrder = requires {
-  typename T::hasher;
-}
-|| (kHasAddress<typename T::key_type> && kHasPlainOrder<T>);
-
-// ---- loading
-
-template <class T>
-concept OrderedNodes = shape::kIs<T, std::set> || shape::kIs<T, std::multiset> ||
-    shape::kIs<T, std::map> || shape::kIs<T, std::multimap>;
 
 template <class Element>
 using MadeForLoad = boost::serialization::detail::stack_construct<binary_iarchive, Element>;
@@ -87,7 +54,13 @@ template <class Container, class Cradle>
 void LoadNode(binary_iarchive& archive, Container& all, Cradle& cradle, unsigned version) {
   const auto place = MakeNode(archive, cradle, version);
   archive >> const_cast<typename Container::value_type&>(*place);
+  [[maybe_unused]] const auto* const element = std::addressof(*place);
   all.insert(all.end(), cradle.extract(place));
+  if constexpr (OrderedNodes<Container> && MayLoseOrder<Container>) {
+    const StateInput* const ours = StateInput::Of(archive);
+    if (ours != nullptr && ours->is_trial() && std::addressof(*all.rbegin()) != element)
+      throw StateRefused(WhyOrderIsLost(typeid(Container)));
+  }
 }
 
 // Calls `load_one` with the elements' class version, once for each of them.
@@ -157,10 +130,6 @@ struct WithHash<Map, Hash> {
   using type = std::unordered_multimap<typename Map::key_type, typename Map::mapped_type, Hash,
                                        typename Map::key_equal, typename Map::allocator_type>;
 };
-
-template <class T>
-concept HashedNodes = shape::kIs<T, std::unordered_set> || shape::kIs<T, std::unordered_multiset> ||
-    shape::kIs<T, std::unordered_map> || shape::kIs<T, std::unordered_multimap>;
 
 template <class T>
 concept Primitive = std::is_arithmetic_v<T> || std::is_enum_v<T> || std::same_as<T, std::string>;
@@ -250,13 +219,6 @@ template <class Archive, class U, class Allocator>
 requires paxos::detail::MovesElements<Archive, U>
 void load(Archive& ar, std::forward_list<U, Allocator>& all, const unsigned int /*version*/) {
   paxos::detail::LoadSequence(ar, all);
-}
-
-template <paxos::detail::HasOwnOrder Container>
-void save(archive::binary_oarchive& ar, const Container& all, const version_type& version) {
-  if (const auto* ours = paxos::detail::StateOutput::Of(ar))
-    ours->OnUnequalBytes(typeid(Container), "is ordered by hashes or addresses");
-  save(ar, all, QuoratePassedVersion{version});
 }
 
 }  // namespace boost::serialization

@@ -44,16 +44,25 @@ void CheckExported(StateOutput& archive, const Base& object) {
       boost::archive::detail::archive_serializer_map<binary_oarchive>::find(*derived) == nullptr)
     throw StateRefused("a pointer has an object of " + NameOfType(typeid(object)) +
                        ", which needs BOOST_CLASS_EXPORT");
+  archive.OnExported(typeid(object));
 }
 
 // Not inlined, since each byte of its caller's frame is needed once for each link of a chain.
-template <class T>
-[[gnu::noinline]] void BeforeOwner(binary_oarchive& archive, const T* object) {
+template <class Pointer, class T = typename Pointer::element_type>
+[[gnu::noinline]] void BeforeOwner(binary_oarchive& archive, const Pointer& pointer) {
+  const T* const object = pointer.get();
   StateOutput* const ours = StateOutput::Of(archive);
   if (ours == nullptr || object == nullptr) return;
   if constexpr (std::is_polymorphic_v<T>) CheckExported(*ours, *object);
-  if (boost::serialization::tracking_level<T>::value != boost::serialization::track_never)
-    ours->OnOwner(typeid(*object));
+  using Tracked = boost::serialization::tracking_level<std::remove_const_t<T>>;
+  if (Tracked::value == boost::serialization::track_never) return;
+  if constexpr (shape::kIs<Pointer, std::shared_ptr>) {
+    // The object may be a copy that `serialize` has made.
+    if (pointer.use_count() == 1 && ours->IsLocalVariable(&pointer)) ours->Keep(pointer);
+    ours->OnOwner(typeid(*object), StateOutput::Owner::kShared);
+  } else {
+    ours->OnOwner(typeid(*object), StateOutput::Owner::kSole);
+  }
 }
 
 }  // namespace paxos::detail
@@ -63,7 +72,7 @@ namespace boost::serialization {
 template <paxos::detail::OwningPointer Pointer>
 void save(archive::binary_oarchive& ar, const Pointer& pointer, const version_type& version) {
   if constexpr (!paxos::detail::save_probe::IsSavedByProgram<Pointer>)
-    paxos::detail::BeforeOwner(ar, pointer.get());
+    paxos::detail::BeforeOwner(ar, pointer);
   save(ar, pointer, QuoratePassedVersion{version});
 }
 

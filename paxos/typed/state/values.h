@@ -12,6 +12,7 @@
 #pragma once
 
 #include <array>
+#include <bit>
 #include <boost/serialization/array_wrapper.hpp>
 #include <boost/serialization/is_bitwise_serializable.hpp>
 #include <concepts>
@@ -20,6 +21,7 @@
 #include <limits>
 #include <span>
 #include <type_traits>
+#include <utility>
 
 #include "paxos/codec/shape.h"
 #include "paxos/typed/state/archives.h"
@@ -84,6 +86,26 @@ constexpr bool MayHavePadding() {
   }
 }
 
+// In a constant expression, a class with pointers cannot be made of bytes, and padding cannot be
+// read. So this finds the padding where the compiler has no function that clears it.
+template <class T>
+constexpr unsigned char ByteOfZeros(std::size_t index) {
+  using Bytes = std::array<unsigned char, sizeof(T)>;
+  return std::bit_cast<Bytes>(std::bit_cast<T>(Bytes{}))[index];
+}
+template <class T, std::size_t kIndex>
+concept HasValueAt = requires {
+  typename std::integral_constant<unsigned char, ByteOfZeros<T>(kIndex)>;
+};
+// The limit bounds the time to compile.
+template <class T>
+concept PlainData = std::is_trivially_copyable_v<T> && sizeof(T) <= 1024 && HasValueAt<T, 0>;
+
+template <class T, std::size_t... kIndex>
+constexpr std::array<bool, sizeof(T)> ValueBytesOf(std::index_sequence<kIndex...> /*all*/) {
+  return {HasValueAt<T, kIndex>...};
+}
+
 // Into bytes that are zero. False: it has copied padding too.
 template <class T>
 bool CopyWithoutPadding(const T& value, char* to) {
@@ -108,6 +130,13 @@ bool CopyWithoutPadding(const T& value, char* to) {
       std::memcpy(to, copy.data(), sizeof(T));
       return true;
     }
+#else
+    if constexpr (PlainData<T>) {
+      constexpr auto kIsValue = ValueBytesOf<T>(std::make_index_sequence<sizeof(T)>());
+      for (std::size_t i = 0; i < sizeof(T); ++i)
+        if (kIsValue[i]) to[i] = from[i];
+      return true;
+    }
 #endif
     std::memcpy(to, from, sizeof(T));
     return false;
@@ -119,6 +148,8 @@ template <class T>
 void SaveBitwise(binary_oarchive& archive, std::span<const T> values) {
   StateOutput* const ours = StateOutput::Of(archive);
   if (ours != nullptr && HasQuad<T>()) ours->OnQuad();
+  if (ours != nullptr && std::is_class_v<T>)
+    ours->tracking().AddBitwise({values.data(), values.size_bytes()}, typeid(T));
   if (ours == nullptr || !MayHavePadding<T>())
     return archive.save_binary(values.data(), values.size_bytes());
   char* to = ours->buffer().Extend(values.size_bytes());
@@ -172,7 +203,7 @@ namespace boost::serialization {
 
 template <class T, class Bare = std::remove_const_t<T>>
 requires(is_bitwise_serializable<Bare>::value &&
-         (paxos::detail::MayHavePadding<Bare>() ||
+         (std::is_class_v<Bare> || paxos::detail::MayHavePadding<Bare>() ||
           paxos::detail::HasQuad<Bare>())) void serialize(archive::binary_oarchive& ar,
                                                           array_wrapper<T>& values,
                                                           const version_type& /*version*/) {

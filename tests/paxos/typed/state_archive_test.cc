@@ -121,6 +121,16 @@ TEST(StateArchiveTest, ASerializeThatNamesBoostsArchivesIsExactToo) {
   EXPECT_EQ(Reloaded(NamesTheArchives{Id{1ULL << 40U}})->id, Id{1ULL << 40U});
 }
 
+struct WithNames {
+  int first = 0;
+  std::string second;
+  friend PAXOS_SERIALIZE(WithNames, first, second);
+};
+
+TEST(StateArchiveTest, F1_FieldsWithNamesComeBack) {
+  EXPECT_EQ(Reloaded(WithNames{1, "a"})->second, "a");
+}
+
 // ---- comparisons
 
 struct Order {
@@ -270,6 +280,220 @@ TEST(StateArchiveTest, F1_AnExportedClassComesBackAndAnotherIsNamed) {
   EXPECT_TRUE(Save(Forgotten{}));  // so Boost knows the class, and has no way to make one
   EXPECT_TRUE(IsRefused(Save(std::shared_ptr<Shape>(std::make_shared<Forgotten>())),
                         "Forgotten, which needs BOOST_CLASS_EXPORT"));
+}
+
+using Amounts = std::pair<int, long>;
+
+TEST(StateArchiveTest, F1_APointerIntoWhatBoostCopiesAsAWholeIsRefused) {
+  std::tuple<std::vector<std::pair<int, int>>, const std::pair<int, int>*> state{{{1, 2}}, nullptr};
+  EXPECT_TRUE(Save(state));
+  std::get<1>(state) = std::get<0>(state).data();
+  EXPECT_TRUE(IsRefused(Save(state), "a pointer leads into a vector or an array of std::pair<int"));
+
+  std::tuple<const Amounts*, std::array<Amounts, 3>> pointer_first;
+  std::get<0>(pointer_first) = &std::get<1>(pointer_first)[2];
+  EXPECT_TRUE(IsRefused(Save(pointer_first), "keep an index instead"));
+}
+
+TEST(StateArchiveTest, F1_APointerToAnObjectBesideSuchAVectorIsSaved) {
+  std::tuple<std::array<Amounts, 1>, Amounts, const Amounts*, std::shared_ptr<Amounts>> state;
+  std::get<2>(state) = &std::get<1>(state);
+  std::get<3>(state) = std::make_shared<Amounts>(3, 4);
+  const auto loaded = Reloaded(state);
+  EXPECT_EQ(std::get<2>(*loaded), &std::get<1>(*loaded));
+}
+
+// ---- copies
+
+// Order is tracked, since other tests save pointers to it.
+enum class Through : std::uint8_t { kVariable, kVector, kShared, kUnique };
+
+template <Through kWay>
+struct SavesCopies {
+  static void Pass(auto& archive, int& amount) {
+    if constexpr (kWay == Through::kVariable) {
+      Account copy{{amount}, {}};
+      archive& copy;
+      amount = copy.last.amount;
+    } else if constexpr (kWay == Through::kVector) {
+      std::vector<Order> copies{{amount}};
+      archive& copies[0];
+      amount = copies[0].amount;
+    } else {
+      using Pointer = std::conditional_t<kWay == Through::kShared, std::shared_ptr<Order>,
+                                         std::unique_ptr<Order>>;
+      Pointer copy = std::make_unique<Order>(Order{amount});
+      archive& copy;
+      amount = copy->amount;
+    }
+  }
+  void serialize(auto& archive, unsigned /*version*/) {
+    for (int& amount : amounts) Pass(archive, amount);
+    archive& own& pointer;
+  }
+  std::array<int, 3> amounts{};
+  Order own;
+  Order* pointer = nullptr;
+};
+
+template <Through kWay>
+void ExpectCopiesToComeBack() {
+  SavesCopies<kWay> state{{1, 2, 3}, {4}};
+  state.pointer = &state.own;
+  const auto loaded = Reloaded(state);
+  EXPECT_EQ(loaded->amounts, state.amounts);
+  EXPECT_EQ(loaded->pointer, &loaded->own);
+}
+
+TEST(StateArchiveTest, F1_CopiesAtOneAddressComeBack) {
+  ExpectCopiesToComeBack<Through::kVariable>();
+  ExpectCopiesToComeBack<Through::kVector>();
+  ExpectCopiesToComeBack<Through::kShared>();
+}
+
+struct NamesAPointerTwice {
+  void serialize(auto& archive, unsigned /*version*/) { archive& order& order; }
+  std::unique_ptr<Order> order = std::make_unique<Order>();
+};
+
+TEST(StateArchiveTest, F1_TwoSoleOwnersAtOneAddressAreRefused) {
+  EXPECT_TRUE(IsRefused(Save(NamesAPointerTwice()), "two unique_ptr to state_archive_test::Order"));
+  // Whether a copy gets the address of the one before is up to the allocator.
+  const Result<std::string> saved = Save(SavesCopies<Through::kUnique>{{1, 2, 3}, {}});
+  if (saved)
+    EXPECT_EQ(Load<SavesCopies<Through::kUnique>>(*saved)->amounts, (std::array{1, 2, 3}));
+  else
+    EXPECT_TRUE(IsRefused(saved, "no pointer to a local copy"));
+}
+
+struct Top {
+  Top() = default;
+  Top& operator=(Top&&) = delete;
+  void serialize(auto& archive, unsigned /*version*/) { archive& order; }
+  std::unique_ptr<Order> order;
+};
+template <int kSide>
+struct Side : virtual Top {
+  void serialize(auto& archive, unsigned /*version*/) {
+    archive& boost::serialization::base_object<Top>(*this);
+  }
+};
+struct Diamond : Side<0>, Side<1> {
+  void serialize(auto& archive, unsigned /*version*/) {
+    archive& boost::serialization::base_object<Side<0>>(*this);
+    archive& boost::serialization::base_object<Side<1>>(*this);
+  }
+};
+
+TEST(StateArchiveTest, F1_AVirtualBaseIsSavedOnce) {
+  std::pair<Diamond, Top*> state;
+  state.first.order = std::make_unique<Order>(Order{7});
+  EXPECT_TRUE(Save(state)->ends_with(ByPlainArchive(state)));
+  EXPECT_EQ(Reloaded(state)->first.order->amount, 7);
+}
+
+// ---- comparators
+
+struct Direction {
+  bool operator()(int a, int b) const { return factor * a < factor * b; }
+  long factor = 1;
+};
+using Directed = std::set<int, Direction>;
+
+TEST(StateArchiveTest, F1_AComparatorThatWouldComeBackAsAnotherIsRefused) {
+  EXPECT_TRUE(Save(Directed({1, 2})));
+  EXPECT_TRUE(IsRefused(Save(Directed({1, 2}, {-1})), "would come back in another order"));
+  EXPECT_TRUE(IsRefused(Save(Directed(Direction{-1})), "state_archive_test::Direction"));
+}
+
+struct RestoresItsComparator {
+  void serialize(auto& archive, unsigned /*version*/) {
+    long factor = all.key_comp().factor;
+    archive& factor;
+    if (factor != all.key_comp().factor) all = Directed(Direction{factor});
+    archive& all;
+  }
+  Directed all;
+};
+
+TEST(StateArchiveTest, F1_AComparatorThatSerializeRestoresIsSaved) {
+  EXPECT_EQ(*Reloaded(RestoresItsComparator{Directed({1, 2}, {-1})})->all.begin(), 2);
+}
+
+struct OrderedByFunction {
+  using All = std::map<int, int, std::function<bool(int, int)>>;
+  static All Times(int factor) {
+    return All([factor](int a, int b) { return factor * a < factor * b; });
+  }
+  void serialize(auto& archive, unsigned /*version*/) { archive& all; }
+  All all = Times(-1);
+};
+
+TEST(StateArchiveTest, F1_AComparatorThatTheConstructorGivesIsSaved) {
+  OrderedByFunction state;
+  state.all.insert({{1, 0}, {2, 0}});
+  EXPECT_EQ(Reloaded(state)->all.begin()->first, 2);
+  state.all = OrderedByFunction::Times(1);
+  state.all.insert({{1, 0}, {2, 0}});
+  EXPECT_TRUE(IsRefused(Save(state), "would come back in another order"));
+}
+
+template <bool kNamesRankFirst, bool kIsHashed>
+struct Peer {
+  struct ByRank {
+    bool operator()(const Peer* a, const Peer* b) const { return a->rank < b->rank; }
+    std::size_t operator()(const Peer* peer) const { return peer->rank; }
+  };
+  void serialize(auto& archive, unsigned /*version*/) {
+    if constexpr (kNamesRankFirst)
+      archive& rank& known;
+    else
+      archive& known& rank;
+  }
+  unsigned rank = 0;
+  std::conditional_t<kIsHashed, std::unordered_set<Peer*, ByRank>, std::set<Peer*, ByRank>> known;
+};
+
+template <bool kNamesRankFirst, bool kIsHashed>
+Result<std::string> SaveCycle() {
+  using Each = Peer<kNamesRankFirst, kIsHashed>;
+  const std::pair peers(std::make_unique<Each>(), std::make_unique<Each>());
+  peers.first->rank = 2;
+  peers.second->rank = 1;
+  peers.first->known = {peers.first.get(), peers.second.get()};
+  return Save(peers);
+}
+
+TEST(StateArchiveTest, F1_AComparatorThatWouldReadWhatIsNotLoadedYetIsRefused) {
+  EXPECT_TRUE((SaveCycle<true, false>()));
+  EXPECT_TRUE((SaveCycle<true, true>()));
+  EXPECT_TRUE(IsRefused(SaveCycle<false, false>(), "name the fields that it reads before them"));
+  EXPECT_TRUE(IsRefused(SaveCycle<false, true>(), "name the fields that it reads before them"));
+}
+
+// ---- bitwise classes
+
+struct Padded {
+  char letter;
+  double number;
+  bool flag;
+};
+
+}  // namespace state_archive_test
+BOOST_IS_BITWISE_SERIALIZABLE(state_archive_test::Padded)
+namespace state_archive_test {
+
+TEST(StateArchiveTest, C4_ThePaddingOfABitwiseClassIsSavedAsZeros) {
+  const auto save = [](int fill) {
+    std::vector<Padded> all(1);
+    std::memset(all.data(), fill, sizeof(Padded));
+    all[0].letter = 'a';
+    all[0].number = 0.5;
+    all[0].flag = true;
+    EXPECT_EQ(Reloaded(all)->at(0).number, 0.5);
+    return *Save(all, kCompared);
+  };
+  EXPECT_EQ(save(0), save(0xff));
 }
 
 // ---- depth
