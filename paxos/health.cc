@@ -72,10 +72,11 @@ constexpr const char* kLiftingOfMark =
 ServerVerdict DifferenceVerdict() {
   return VerdictFor(
       ServerState::kDiffering, Cause::kDifference,
-      "its state differed from that of a majority in a comparison, so it gives no snapshot or "
-      "backup, and leads only if nobody else can",
-      std::string("Keep its directory, and replace this server. If you know that only the "
-                  "bytes of equal states differ, ") +
+      "its replies or its state differ from those of the cluster, so it votes, but neither leads "
+      "nor answers, and gives no snapshot or backup",
+      std::string("Fix the cause, and replace this server. In a Service, `quoratectl keep` gives "
+                  "one server's state to all. If you know that only the bytes of equal states "
+                  "differ, ") +
           kLiftingOfMark);
 }
 
@@ -167,6 +168,11 @@ std::optional<ServerVerdict> OwnTrouble(const ReplicaView& view, const Condition
     return VerdictFor(kWaiting, Cause::kJoining, "it is no member yet, or is still to hear so",
                       "Ask the leader to add it");
   }
+  if (view.learner.AwaitsKeptState()) {
+    return VerdictFor(kCatchingUp, Cause::kBehind,
+                      "an operator has picked another server's state, so it fetches a snapshot",
+                      "If no server has that state any more, pick one again");
+  }
   if (condition.fetches_snapshot)
     return VerdictFor(kCatchingUp, Cause::kBehind,
                       "it is far behind, and fetches a snapshot from a peer");
@@ -203,22 +209,19 @@ bool IsPassing(ServerState state) {
          state == ServerState::kCatchingUp;
 }
 
-// [C4] A marked server leads only if nobody else can, and then the cluster must go on serving.
-void AddDifference(ServerVerdict& verdict, const ReplicaView& view, const Condition& condition) {
+// [C4] [C5]
+void AddDifference(ServerVerdict& verdict, const Condition& condition) {
   ServerVerdict other = DifferenceVerdict();
   if (condition.is_last_source) {
     other.reason += ". It is the last source: a peer needs a snapshot that no other server gives";
     other.next_step = std::string(
-                          "Start a server that has the majority's state. If none is left, "
+                          "Start a server that has the cluster's state. If none is left, "
                           "accept this state: ") +
                       kLiftingOfMark;
   }
-  const bool is_ready = verdict.is_ready && view.IsLeading() && !condition.hands_over;
-  // A leader that is held up keeps that state, since it matters more to its clients.
-  if (is_ready ? verdict.state == ServerState::kServing : IsPassing(verdict.state))
-    std::swap(verdict, other);
+  if (IsPassing(verdict.state)) std::swap(verdict, other);
   AddTrouble(verdict, other);
-  verdict.is_ready = is_ready;
+  verdict.is_ready = false;
 }
 
 // What needs an operator, though it keeps this server from nothing.
@@ -249,7 +252,7 @@ ServerVerdict VerdictOfReplica(const ReplicaView& view, const Condition& conditi
   const std::optional<ServerVerdict> own = OwnTrouble(view, condition);
   ServerVerdict verdict = own ? *own : SharedTrouble(view, condition);
   verdict.is_ready = !own && (view.IsLeading() || view.leader_hint());
-  if (condition.differs) AddDifference(verdict, view, condition);
+  if (condition.differs) AddDifference(verdict, condition);
   if (condition.damage.is_open && !view.learner.IsHealing()) {
     if (verdict.state == ServerState::kServing) verdict.state = ServerState::kHealing;
     AddTrouble(verdict, Cause::kDamage, "its disk is damaged, and is written anew from memory",
@@ -313,9 +316,7 @@ MembersStatus MembersOf(const ReplicaView& view, const Followers* followers) {
 
 void SetVerdict(NodeStatus& status, ServerVerdict verdict) {
   using enum ServerState;
-  const bool goes_on =
-      verdict.is_ready &&
-      (verdict.state == kServing || verdict.state == kHealing || verdict.state == kDiffering);
+  const bool goes_on = verdict.is_ready && (verdict.state == kServing || verdict.state == kHealing);
   status.health.no_progress = goes_on ? "" : ReasonAndStep(verdict);
   status.verdict = std::move(verdict);
 }

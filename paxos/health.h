@@ -30,7 +30,7 @@ struct Condition {
   bool was_interrupted = false;   // [N2] it did not stop cleanly, and does not vote yet
   bool follows_in_doubt = false;  // meanwhile it hears a leader
   bool is_cut_off_by_fork = false;
-  bool differs = false;         // [C4] equal states at a majority of all voters have outvoted it
+  bool differs = false;         // [C4] [C5]
   bool is_last_source = false;  // it differs, and a peer needs a snapshot that nobody else gives
   std::vector<NodeId> doubt_awaits{};  // [N2] the voters whose answer it lacks
   std::vector<NodeId> strangers{};     // members in whose name another cluster's server speaks

@@ -48,8 +48,9 @@ inline constexpr std::uint32_t kInstanceLevel = 7;
 // 9: snapshots of typed machines and of SQLite may have forms that keep what older ones lost.
 inline constexpr std::uint32_t kExactStateLevel = 9;
 // 11: the log has terms: the shapes of the program, the options of sessions, the time of day [U3].
+// Nodes tell each other which program they run, and an operator can pick the state to keep [C5].
 inline constexpr std::uint32_t kTermsLevel = 11;
-inline constexpr std::uint32_t kCoreLevel = kExactStateLevel;
+inline constexpr std::uint32_t kCoreLevel = kTermsLevel;
 
 namespace detail {
 // Like 4, each later even level is the level before it with read leases on.
@@ -88,6 +89,12 @@ std::optional<Instance> InstanceOf(const Entry& entry);
 // After this entry all nodes save their state, to compare it [C4].
 inline Command ComparisonCommand() { return ReservedCommand(""); }
 inline bool IsComparison(const Entry& entry) { return ReservedBodyOf(entry) == ""; }
+
+// [C5] Only the state of the node that has proposed this entry goes on. All others load a snapshot.
+// The body begins like no raise and no configuration.
+inline constexpr std::string_view kKeepBody{"\1\0keep", 6};
+inline Command KeepCommand() { return ReservedCommand(kKeepBody); }
+inline bool IsKeep(const Entry& entry) { return ReservedBodyOf(entry) == kKeepBody; }
 }  // namespace detail
 
 }  // namespace paxos

@@ -212,6 +212,12 @@ ChangeAnswer Node::HandOver(Instant now, NodeId to) {
   return replica_->HandOver(now, to);
 }
 
+ChangeAnswer Node::KeepState(Instant now, std::uint64_t token) {
+  now_ = now;
+  if (!TakesInput()) return detail::RefuseChange("this node is not running");
+  return replica_->KeepState(now, token);
+}
+
 void Node::OnDurable(PersistSeq seq) {
   if (!TakesInput() || seq <= durable_) return;
   durable_ = seq;
@@ -325,6 +331,7 @@ bool Node::Apply(Output& output) {
   detail::OwnMachine machine = backlog_.summary();
   if (owner != nullptr) machine.busy_since = owner->busy_since();
   replica_->OnBacklog(machine);
+  replica_->OnApplied(backlog_.IsRestoring() ? ReplyCheck{} : applier_.replies());
   return stepped || has_applied;
 }
 
@@ -335,8 +342,8 @@ void Node::EndDoubtIfRecovered() {
 }
 
 void Node::StoreDifference() {
-  if (is_difference_stored_ == replica_->Differs() || failed()) return;
-  is_difference_stored_ = replica_->Differs();
+  if (is_difference_stored_ == replica_->IsMarkedAsDiffering() || failed()) return;
+  is_difference_stored_ = replica_->IsMarkedAsDiffering();
   if (!is_difference_stored_) return storage_.UnmarkAsDiffering();
   const Status stored = storage_.MarkAsDiffering();
   if (!stored.ok()) Fail(stored.Annotate("note that the state differs"));  // [D2]
@@ -472,6 +479,7 @@ NodeStatus Node::status() const {
   status.role = role();
   status.applied = applier_.applied();
   status.durable = durable_;
+  status.supported_machine_level = options().levels.machine;
   detail::AddRefusedSnapshot(status, snapshots_.refused().why);
   if (!applier_.has_replayed()) detail::SetVerdict(status, detail::VerdictOfReplay());
   if (failed()) {
@@ -482,6 +490,7 @@ NodeStatus Node::status() const {
   // A failed node takes no input, so it would name the same leader for ever.
   if (!failed()) status.leader = replica_->IsLeading() ? options().self : replica_->leader_hint();
   status.promised = replica_->acceptor().promised();
+  status.machine_level = replica_->learner().position().levels.machine;
   status.chosen = replica_->learner().prefix();
   status.log_bytes = replica_->learner().log_bytes();
   status.backlog = backlog();

@@ -142,6 +142,32 @@ class Node final : public StorageEvents {
   // the other voters. Ask again until the answer is kDone or kRefused: see members/change.h.
   ChangeAnswer ChangeMembers(Instant now, const MemberChange& change);
   ChangeAnswer HandOver(Instant now, NodeId to = NodeId{});
+  // [C5] [U3] See Replica.
+  ChangeAnswer KeepState(Instant now, std::uint64_t token);
+  void LimitMachineLevel(std::uint32_t level) {
+    if (TakesInput()) replica_->LimitMachineLevel(level);
+  }
+
+  // [U2] A clean stop that leaves nothing to replay: BeginToStop, then SaveForStop once the replica
+  // IsSettled or some heartbeats have passed, and then turns until HasSavedForStop.
+  void BeginToStop() {
+    if (TakesInput()) replica_->BeginToStop();
+  }
+  void SaveForStop(Instant now) {
+    if (TakesInput()) replica_->SaveForStop(now);
+  }
+  [[nodiscard]] bool HasSavedForStop() const {
+    return replica_->HasSavedForStop() && !backlog_.HasWork() && durable_ >= issued_;
+  }
+  // The last command that was applied, and the digest of all replies up to there.
+  [[nodiscard]] ReplyCheck replies() const { return applier_.replies(); }
+  // [U2] Before Start: what an earlier run has had there. If the replies come out otherwise, the
+  // node fails with `refusal`.
+  void ExpectReplies(const ReplyCheck& earlier, Status refusal) {
+    applier_.Expect(earlier, std::move(refusal));
+  }
+  // Before Start. If the log is whole, the start replays all of it, and replaces the snapshot.
+  void PreferLogToSnapshot() { snapshots_.PreferLog(); }
 
   // ---- the end of a turn
   void Drain(Instant now);

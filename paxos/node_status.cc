@@ -47,6 +47,12 @@ std::uint64_t NodeStatus::log_percent() const {
   return health.log_bytes_max == 0 ? 0 : 100 * log_bytes / health.log_bytes_max;
 }
 
+std::string DescribeLevel(const NodeStatus& status) {
+  return "machine level " + std::to_string(status.machine_level) +
+         (status.is_level_held ? " is held" : " is in force") + ", and this program supports " +
+         std::to_string(status.supported_machine_level);
+}
+
 std::string Describe(const NodeStatus& status) {
   const NodeHealth& health = status.health;
   std::string text = TitleOf({.node = status.node, .name = health.name}) + ": " +
@@ -66,6 +72,8 @@ std::string Describe(const NodeStatus& status) {
             (lease.is_held ? ", holds one" : ", holds none") + ", has answered " +
             std::to_string(lease.reads) + " reads by lease\n";
   }
+  if (status.supported_machine_level > 1 || status.is_level_held)
+    text += DescribeLevel(status) + "\n";
   for (const PeerStatus& peer : health.peers) text += LineOf(peer);
   if (health.replies_differ_at) text += ExplainDifferingReplies(*health.replies_differ_at) + "\n";
   if (const std::string line = status.comparison.Complaint(); !line.empty()) text += line + "\n";
@@ -77,7 +85,8 @@ std::string Describe(const NodeStatus& status) {
 std::string ExplainDifferingReplies(CommandIndex at) {
   return "the nodes have given different replies up to command " + ShortText(at) +
          ". Apply must be deterministic: look for a clock, a random number, a file or an unordered "
-         "container in it, and for state that Snapshot leaves out. The simulator finds such bugs. "
+         "container in it, for state that Snapshot leaves out, and for a new version that changes "
+         "a call without a new level. The simulator finds such bugs. "
          "Broken memory can be the cause too";
 }
 

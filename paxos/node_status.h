@@ -101,11 +101,14 @@ struct NodeStatus {
   StateComparison comparison{};
   BacklogStatus backlog{};
   ServerVerdict verdict{};
+  std::uint32_t machine_level = 0;            // in force in the log [U1]
+  std::uint32_t supported_machine_level = 0;  // by this node's program
 
   // ---- A bare Node leaves these to the server around it.
   CommandIndex applied_index{};                // the last command that was applied
   std::optional<Duration> state_age{};         // since a quorum has confirmed its state [R2]
   std::optional<Duration> certificate_left{};  // in whole seconds; none without TLS
+  bool is_level_held = false;                  // by an operator [U3]
 
   // Of a status from another process: the fields that it has not sent, by their names in
   // StatusToJson. They are 0 or empty here, whatever they are there.
@@ -118,6 +121,8 @@ struct NodeStatus {
 
 // All of it in a few lines, for people.
 std::string Describe(const NodeStatus& status);
+// "machine level 1 is held, and this program supports 2"
+std::string DescribeLevel(const NodeStatus& status);
 // The cause of NodeHealth::replies_differ_at, and what to do.
 std::string ExplainDifferingReplies(CommandIndex at);
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "paxos/compare/program.h"
 #include "paxos/core/quorum.h"
 #include "paxos/levels.h"
 #include "paxos/members/configuration.h"
@@ -174,6 +175,9 @@ struct ReplicaOptions {
   // Heartbeats leave at multiples of their interval, so a process with many leaders wakes once for
   // all of them.
   bool aligns_heartbeats = false;
+
+  // [C5] Nodes of one program outvote each other. A Service sets it.
+  detail::ProgramId program{};
 
   // What a transport tells the node's peers as it connects (Node::OnPeerLevels) [U1].
   [[nodiscard]] Levels announced_levels() const;

@@ -1,6 +1,7 @@
-// Compares what the state machines of all nodes have replied, now and then. A node that differs
-// from a majority has a wrong state: a bug made its replies depend on something else than the log,
-// or its memory has lost a bit. It must not go on.
+// [C5] Compares what the state machines of all nodes have replied, now and then. Replies differ if
+// Apply depends on something else than the log, if it was changed without a new level, or if memory
+// has lost a bit. Clients were given the replies of the leader, so these count, unless a majority
+// that runs the leader's own program has others. Then the leader is the one that is broken.
 #pragma once
 
 #include <array>
@@ -50,6 +51,18 @@ class ReplyDigest {
 
 class ReplyChecks {
  public:
+  // What is known of a node when its check arrives.
+  struct Origin {
+    bool leads = false;
+    bool has_own_program = true;
+  };
+  // What the checks say of this node's replies.
+  enum class Finding : std::uint8_t {
+    kRight,
+    kDisputed,  // the leader has others, and a majority may yet outvote it
+    kWrong,     // the leader has others, and nobody can outvote it
+  };
+
   explicit ReplyChecks(const ReplicaOptions& options)
       : self_(options.self), commands_apart_(options.commands_per_reply_check) {}
 
@@ -59,17 +72,20 @@ class ReplyChecks {
   }
 
   // What `node`, perhaps this one, has replied.
-  void OnCheck(NodeId node, const ReplyCheck& check);
+  void OnCheck(NodeId node, const ReplyCheck& check, Origin origin);
+  // The checks so far are of states that exist no more.
+  void Forget() {
+    checks_.clear();
+    has_differed_ = false;
+  }
 
-  // Whether that comparison shows a difference so far. One that does not changes no verdict.
-  [[nodiscard]] bool DiffersAt(CommandIndex index) const;
-
-  // The first comparison that showed a majority of `members` to agree on something else than this
-  // node has replied.
-  [[nodiscard]] std::optional<CommandIndex> WhereAstray(const Membership& members) const;
-
-  // The first comparison in which anybody has replied something else. If all nodes differ, none of
-  // them is astray, and only this tells.
+  // False: the three functions below have nothing to tell.
+  [[nodiscard]] bool has_differed() const { return has_differed_; }
+  // The first comparison in which a majority of `voters`, all with this node's program, has agreed
+  // on something else than this node has replied. It must not go on.
+  [[nodiscard]] std::optional<CommandIndex> WhereAstray(const Membership& voters) const;
+  [[nodiscard]] Finding Judge(const Membership& voters) const;
+  // The first comparison in which anybody has replied something else.
   [[nodiscard]] std::optional<CommandIndex> WhereAnyDiffers() const;
 
   friend bool operator==(const ReplyChecks&, const ReplyChecks&) = default;
@@ -82,10 +98,27 @@ class ReplyChecks {
   // A node that lags by more is not compared.
   static constexpr std::size_t kChecksMax = 64;
 
+  struct Replied {
+    std::uint32_t digest = 0;
+    bool has_own_program = true;
+    friend bool operator==(const Replied&, const Replied&) = default;
+    friend PAXOS_SERIALIZE(Replied, digest, has_own_program);
+  };
+  struct Comparison {
+    std::map<NodeId, Replied> replies{};
+    NodeId leader{};  // the first that was heard of; 0: none
+
+    [[nodiscard]] bool Differs() const;
+    // Whether `node` has replied so, with this node's program.
+    [[nodiscard]] bool Backs(NodeId node, std::uint32_t digest) const;
+    friend bool operator==(const Comparison&, const Comparison&) = default;
+    friend PAXOS_SERIALIZE(Comparison, replies, leader);
+  };
+
   NodeId self_;
   std::uint64_t commands_apart_;
-  std::map<CommandIndex, std::map<NodeId, std::uint32_t>> checks_;
-  bool has_differed_ = false;  // spares each status a walk through all of them
+  std::map<CommandIndex, Comparison> checks_;
+  bool has_differed_ = false;  // spares each check and each status a walk through all of them
 };
 
 }  // namespace paxos

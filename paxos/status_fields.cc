@@ -72,6 +72,10 @@ void ForEachStatusField(Status& s, const Each& each) {
        s.state_age);
   each({34, "certificate_left_seconds", kGauge, "Time until this server's certificate expires."},
        s.certificate_left);
+  each({35, "machine_level", kGauge, "The machine level that is in force."}, s.machine_level);
+  each({36, "supported_machine_level", kGauge, "The machine level of this server's program."},
+       s.supported_machine_level);
+  each({37, "level_held", kGauge, "1 while an operator holds the machine level."}, s.is_level_held);
 }
 
 // ---- a value as JSON

@@ -19,7 +19,7 @@ enum class ServerState : std::uint8_t {
   kInDoubt,     // its log ended in a bad record, so it does not vote yet [N2]
   kHealing,     // its disk has lost something that can be written again [H1]
   kForked,      // another member has another log, and no leader vouches for this one [C3]
-  kDiffering,   // a majority of all voters had another state in a comparison [C4]
+  kDiffering,   // its replies or its state are not the cluster's [C4] [C5]
   kOutOfSpace,  // its disk or its log is full
   kRemoved,     // from its cluster
   kFailed,      // it cannot run for another reason

@@ -26,7 +26,7 @@
 namespace paxos::service {
 
 // Has all servers save their state at one slot, and compares the checksums [C4]. Check AreAllSame
-// of the result, and print Describe of it. A server that differs is not stopped. It takes what
+// of the result, and print Describe of it. A server that differs stops answering. It takes what
 // Backup takes. ErrorReason::kNotComparable: equal states of the machine may have different
 // snapshots, as with an unordered container, or the leader cannot save its state.
 Result<StateComparison> Verify(const ClientOptions& options);
@@ -214,6 +214,14 @@ class AdminClient {
   // name.
   Result<std::string> HandOver(const std::string& group, const std::string& to);
   Result<std::string> Remove(const std::string& group, const std::string& member);
+  // While the machine level is held, a new version of the program runs without its new calls and
+  // fields, and the former version can come back. An empty `group` stands for all. Both return the
+  // groups.
+  Result<Names> HoldLevel(const std::string& group = {});
+  Result<Names> ReleaseLevel(const std::string& group = {});
+  // For members that differ: all go on with the state of `member`, and drop their own. It needs a
+  // majority, but no leader. Members that are down follow when they are back.
+  Result<std::string> Keep(const std::string& group, const std::string& member);
 
   // ---- The hosts that get a replica need a factory. An empty list of hosts stands for all that
   // have one, except those that were drained. Each call returns what it had to do.

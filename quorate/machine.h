@@ -11,7 +11,7 @@
 //
 // Apply is called once for each call of a client, in the same order on every node. What it does
 // and replies may depend only on the state and its arguments: not on a clock, a random number, a
-// file, an address or the order of an unordered container. Use `context.log_time` as the time.
+// file, an address or the order of an unordered container. Use the times in `context`.
 // It must wait for nothing but its own database, since all other calls and questions wait for it.
 // It must take any bytes: a command that makes it throw or crash is in the log, and does so on
 // every node.

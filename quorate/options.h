@@ -63,8 +63,8 @@ struct ServiceOptions {
   Log log = LogToStderr;
 
   // Time-outs and bounds. The service itself sets who the node and its members are, its levels, and
-  // its seeds. `replica.alpha` counts only for Init. Give all servers equal `sessions`, and never
-  // change those. `election_timeout`, `call_bytes_max` and `read_lease` count more than this.
+  // its seeds. `replica.alpha` counts only for Init. Other `sessions` take effect once all
+  // servers have them. `election_timeout`, `call_bytes_max` and `read_lease` count more than this.
   SessionServerOptions tuning{};
   storage::StorageOptions storage{};
 

@@ -58,7 +58,8 @@ class Service final : public Client {
   // As fresh, in Prometheus' text format, for the program's own /metrics.
   [[nodiscard]] std::string metrics() const;
 
-  // Asks it to end, and returns at once. A leader first hands over.
+  // Asks it to end, and returns at once. A leader first hands over. Then the server saves its
+  // state, within `tuning.stop_time_max`, so that the next start has nothing to replay.
   void Stop();
   // Waits until it has ended, and its ports and its directory are free. Ok after Stop or a signal.
   // kNotFound: the cluster has removed it. Any other error: it has failed. Both are logged too.

@@ -11,7 +11,7 @@ namespace paxos::storage {
 namespace {
 
 constexpr std::string_view kTitle = "quorate data directory, format ";
-constexpr std::uint32_t kNewestFormat = kInstanceFormat;
+constexpr std::uint32_t kNewestFormat = kTermsFormat;
 
 std::string Hexadecimal(std::uint32_t number) {
   std::string digits;

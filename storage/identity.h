@@ -43,6 +43,8 @@ inline constexpr std::uint32_t kReadLeaseFormat = 4;
 inline constexpr std::uint32_t kComparingFormat = 5;
 // It has an entry or a snapshot of kInstanceLevel.
 inline constexpr std::uint32_t kInstanceFormat = 6;
+// It has an entry or a snapshot of kTermsLevel.
+inline constexpr std::uint32_t kTermsFormat = 7;
 
 struct Identity {
   ClusterId cluster{};

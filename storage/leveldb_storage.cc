@@ -38,6 +38,7 @@ std::uint64_t BytesOf(const std::vector<NumberedBatch>& group) {
 }
 
 std::uint32_t FormatAt(const Levels& levels) {
+  if (levels.core >= kTermsLevel) return kTermsFormat;
   if (levels.core >= kInstanceLevel) return kInstanceFormat;
   if (levels.core >= kComparingLevel) return kComparingFormat;
   return levels.core >= kMembersLevel ? kMembersFormat : kRaisedFormat;
@@ -47,6 +48,7 @@ std::uint32_t FormatAt(const Levels& levels) {
 std::uint32_t FormatFor(const Entry& entry) {
   if (const auto levels = RaiseOf(entry)) return FormatAt(*levels);
   if (paxos::detail::IsComparison(entry)) return kComparingFormat;
+  if (paxos::detail::IsKeep(entry)) return kTermsFormat;
   const std::optional<Configuration> members = ConfigurationOf(entry);
   return members ? FormatAt({.core = paxos::detail::LevelFor(*members)}) : 1;
 }

@@ -75,6 +75,36 @@ spread the leaders.)",
     .exit_codes = kChangeCodes,
 };
 
+constexpr CommandHelp kHoldHelp = {
+    .name = "hold",
+    .summary = "Keep the machine level, so that an upgrade can be taken back",
+    .usage = "[GROUP] [--release]",
+    .text =
+        R"(Run it before an upgrade. The new version then runs without its new calls and fields, and the
+former version can come back. With --release, the level rises once all servers support a higher
+one, and there is no way back from then on. status shows the levels.)",
+    .examples = R"(quoratectl hold
+quoratectl hold --release)",
+    .exit_codes =
+        R"(0 done; 1 refused; 66 no such group; 69 no server answers; 75 a group has no leader; 76 a server's
+program is too old; 77 no permission)",
+};
+
+constexpr CommandHelp kKeepHelp = {
+    .name = "keep",
+    .summary = "Give one member's state to all, when members differ",
+    .usage = "[GROUP] --state-of MEMBER",
+    .text =
+        R"(The member leads, and all others drop their state and load its snapshot. Calls wait meanwhile.
+Those that are down do so when they are back. It needs a majority, but no leader. First fix the
+cause, and run the same program on all. A member that serves has the state that clients were told.)",
+    .examples = R"(quoratectl keep --state-of a
+quoratectl keep shard-7 --state-of a)",
+    .exit_codes =
+        R"(0 done; 1 refused; 66 no such group or member; 69 no server answers; 75 a majority is missing, or
+the others still load the state; 76 a server's program is too old; 77 no permission)",
+};
+
 constexpr CommandHelp kMoveHelp = {
     .name = "move",
     .summary = "Move one replica to another host",
@@ -218,6 +248,20 @@ void AddGroupCommands(AdminCommands& commands, Words& words) {
   handover.AddOptionalOperand("GROUP", kOptionalGroup, NameInto(words.group));
   handover.options().AddRequired("--to", "The new leader", NameInto(words.to));
 
+  const auto releases = std::make_shared<bool>(false);
+  AdminCommand& hold = AddCommand(commands, kHoldHelp, [&words, releases](AdminClient& admin) {
+    return *releases ? PrintGroups(words, "released", admin.ReleaseLevel(words.group))
+                     : PrintGroups(words, "held", admin.HoldLevel(words.group));
+  });
+  hold.AddOptionalOperand("GROUP", "Only this group", NameInto(words.group));
+  hold.options().AddFlag("--release", "Let the level rise again", [releases] { *releases = true; });
+
+  AdminCommand& keep = AddCommand(commands, kKeepHelp, [&](AdminClient& admin) {
+    return PrintSentence(words, admin.Keep(words.group, words.from));
+  });
+  keep.AddOptionalOperand("GROUP", kOptionalGroup, NameInto(words.group));
+  keep.options().AddRequired("--state-of", "The member whose state survives", NameInto(words.from));
+
   const auto add_move = [&](const CommandHelp& help, const char* verb) -> AdminCommand& {
     AdminCommand& command = AddCommand(commands, help, [&words, verb](AdminClient& admin) {
       return PrintMoves(words, verb,
@@ -283,11 +327,13 @@ void AddHostCommands(AdminCommands& commands, Words& words) {
 int PrintGroups(const Words& words, const std::string& verb,
                 const Result<AdminClient::Names>& groups) {
   if (!groups) return FailWith(groups.error());
+  const char* const object = verb == "erased"                       ? " the old directories of "
+                             : verb == "held" || verb == "released" ? " the machine level of "
+                                                                    : " ";
   return Print(words,
                boost::json::object{{verb, boost::json::array(groups->begin(), groups->end())}},
                groups->empty() ? "nothing was left to do\n"
-                               : verb + (verb == "erased" ? " the old directories of " : " ") +
-                                     Counted(groups->size(), "group") + "\n");
+                               : verb + object + Counted(groups->size(), "group") + "\n");
 }
 
 void AddChangingCommands(AdminCommands& commands, Words& words) {

@@ -17,7 +17,7 @@ constexpr CommandHelp kVerifyHelp = {
     .usage = "[GROUP]",
     .text =
         R"(All members save a snapshot at the same slot of the log, and compare the checksums. They serve
-on meanwhile. A member that differs is named, and is not stopped.)",
+on meanwhile. A member that differs is named, and stops answering.)",
     .examples = R"(quoratectl verify)",
     .exit_codes =
         R"(0 all are the same; 65 a state differs, a log has forked, a group is lost, or two have one name;

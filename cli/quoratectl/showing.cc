@@ -20,8 +20,8 @@ constexpr CommandHelp kStatusHelp = {
     .usage = "[GROUP]",
     .text =
         R"(Asks every host or server, and shows how many groups it has and leads, and in which states they
-are. Below follow the reasons and next steps of the first few replicas in trouble, and the groups
-that are lost or exist twice. JSON has all. It needs no leader.)",
+are. Below follow the machine levels, the reasons and next steps of the first few replicas in
+trouble, and the groups that are lost or exist twice. JSON has all. It needs no leader.)",
     .examples = R"(quoratectl status
 quoratectl status shard-7 -o json)",
     .exit_codes = kShowingCodes,
@@ -62,6 +62,8 @@ struct HostView {
   std::size_t leads = 0;
   std::map<std::string, std::size_t> states{};
   std::vector<std::string> troubles{};
+  std::map<std::string, std::size_t> levels{};  // how many groups have each
+  bool has_levels = false;                      // worth showing
   json::array replicas{};
   std::string fields{};
 };
@@ -91,7 +93,17 @@ HostView ViewOf(const Survey& survey, const HostInfo& host, bool is_long) {
       view.troubles.push_back(title + " is " + Describe(replica->verdict));
     view.replicas.push_back(json::object{
         {"group", AsUtf8(group)}, {"leads", leads}, {"verdict", VerdictToJson(replica->verdict)}});
-    if (!replica->status || !is_long) continue;
+    if (!replica->status) continue;
+    if (const NodeStatus& status = *replica->status; !status.unknown.contains("machine_level")) {
+      view.replicas.back().as_object()["machine_level"] =
+          json::object{{"in_force", status.machine_level},
+                       {"supported", status.supported_machine_level},
+                       {"is_held", status.is_level_held}};
+      ++view.levels[DescribeLevel(status)];
+      view.has_levels =
+          view.has_levels || status.supported_machine_level > 1 || status.is_level_held;
+    }
+    if (!is_long) continue;
     view.replicas.back().as_object()["fields"] = FieldsToJson(*replica->status);
     view.fields += "\n# " + Printable(title) + "\n" + StatusToText(*replica->status);
   }
@@ -139,10 +151,16 @@ void ShowStatus(const Words& words, const Survey& survey) {
   Rows rows{{"HOST", "ADDRESS", "GROUPS", "LEADS", "SET ASIDE", "VERDICT"}};
   json::array hosts;
   std::string troubles;
+  std::string levels;
+  bool has_levels = false;
   std::string fields;
   for (const HostInfo& host : survey.hosts) {
     const HostView view = ViewOf(survey, host, words.is_long);
     fields += view.fields;
+    has_levels = has_levels || view.has_levels;
+    for (const auto& [level, groups] : view.levels)
+      levels += Cell(host.self.name) + ": " + level +
+                (host.is_lone ? "" : ", in " + Counted(groups, "group")) + "\n";
     const auto count = [&](std::size_t number) {
       return host.trouble.ok() ? std::to_string(number) : "-";
     };
@@ -170,7 +188,8 @@ void ShowStatus(const Words& words, const Survey& survey) {
                      {"mismatches", MismatchesToJson(survey)},
                      {"retired_hosts", NamesToJson(survey.known.retired_hosts())},
                      {"retired_users", NamesToJson(survey.known.retired_users())}},
-        Table(rows) + (troubles.empty() ? "" : "\n") + troubles + fields);
+        Table(rows) + (has_levels ? "\n" + levels : "") + (troubles.empty() ? "" : "\n") +
+            troubles + fields);
 }
 
 std::optional<std::uint64_t> LagOf(const GroupInfo& group, const MemberStatus& member) {

@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "net/runtime.h"
 #include "net/service/client/inquiries.h"
 #include "net/service/fleet/backups.h"
 #include "net/service/fleet/ending.h"
@@ -115,6 +116,24 @@ Result<std::string> ChangeMember(const AdminClient& admin, const std::string& gr
   return detail::AwaitChange((**client.*change)(member), options->timeout);
 }
 
+Result<AdminClient::Names> SetHold(const AdminClient& admin, const std::string& only,
+                                   const detail::HoldInquiry& goal, const Log& log) {
+  const Result<Survey> survey = admin.TakeSurvey();
+  if (!survey) return survey.error();
+  std::mutex mutex;
+  AdminClient::Names done;
+  const auto set = [&](const std::string& group, const ClientOptions& options) {
+    const Result<std::string> outcome = detail::AwaitGoal(options, goal);
+    if (!outcome) return outcome.error();
+    const std::lock_guard lock(mutex);
+    done.push_back(group);
+    return Status::Ok();
+  };
+  if (Status all = detail::ForEachGroup(admin, *survey, only, set, log); !all.ok()) return all;
+  std::ranges::sort(done);
+  return done;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<AdminClient>> AdminClient::Make(const ClientOptions& options) {
@@ -143,6 +162,29 @@ Result<std::string> AdminClient::HandOver(const std::string& group, const std::s
 Result<std::string> AdminClient::Remove(const std::string& group, const std::string& member) {
   return ChangeMember(*this, group, member, &Client::Remove,
                       member + " is no member, so nothing was done");
+}
+
+Result<AdminClient::Names> AdminClient::HoldLevel(const std::string& group) {
+  return SetHold(*this, group, {.holds = true}, surveyor_->log());
+}
+
+Result<AdminClient::Names> AdminClient::ReleaseLevel(const std::string& group) {
+  return SetHold(*this, group, {.holds = false}, surveyor_->log());
+}
+
+Result<std::string> AdminClient::Keep(const std::string& group, const std::string& member) {
+  const Result<Survey> survey = TakeSurvey();
+  Result<ClientOptions> options = survey ? OptionsOf(*survey, group) : survey.error();
+  if (!options) return options.error();
+  const auto info = group.empty() ? survey->groups.begin() : survey->groups.find(group);
+  const MemberInfo* const keeper =
+      info == survey->groups.end() ? nullptr : detail::MemberNamed(info->second.members, member);
+  if (keeper == nullptr) return Status(ErrorCode::kNotFound, member + " is no member");
+  const HostInfo* const host = survey->FindHost(member);
+  if (host == nullptr || !host->trouble.ok())
+    return Status(ErrorCode::kUnavailable, member + " does not answer: start it first");
+  options->servers = host->address;
+  return detail::AwaitGoal(*options, detail::KeepInquiry{keeper->node, net::DrawFromSystem() | 1U});
 }
 
 AdminClient::Backups AdminClient::BackUp(const std::string& path, const std::string& group) const {

@@ -271,11 +271,10 @@ net::Cancel Client::AskIn(const std::string& shapes, std::string question, TimeL
 
 void Client::AskForEventPosition(Callback<EventPosition> on_end) {
   running_->PostRead(std::move(on_end), [](Caller& caller, auto then) {
-    caller.Ask(
-        ReadEmitted{.is_from_now = true}, std::nullopt, [then](const Result<std::string>& bytes) {
-          const Result<EmittedPage> page = bytes ? Decode<EmittedPage>(*bytes) : bytes.error();
-          then(page ? Result<EventPosition>(page->through) : page.error());
-        });
+    caller.Ask(ReadEmitted{.is_from_now = true}, [then](const Result<std::string>& bytes) {
+      const Result<EmittedPage> page = bytes ? Decode<EmittedPage>(*bytes) : bytes.error();
+      then(page ? Result<EventPosition>(page->through) : page.error());
+    });
   });
 }
 

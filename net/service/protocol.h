@@ -1,6 +1,6 @@
 // What a service's clients and servers say to each other: SessionRequest and SessionResponse
 // (paxos/session/protocol.h), one in each frame or item of a batch. The payload of a call is the
-// user's own. That of a question is an encoded AnyInquiry. A server also sends a MembersReport
+// user's own. That of a question is an encoded Inquiry. A server also sends a MembersReport
 // unasked, as the answer to request 0: to each new client, and to all when the members change. See
 // also BusyNoticeIn. A backup has frames of its own (paxos/session/backups.h), and ties have a
 // request id of their own (paxos/session/tie.h).
@@ -107,15 +107,31 @@ struct VerdictReport {
     paxos::detail::SerializeFields(ar, r.whole, version);
   }
 };
+
+// ---- Servers of release 0.6 and earlier refuse these.
+// Answered by the shapes that are agreed in the log [U3].
+struct ShapesInquiry {
+  friend PAXOS_SERIALIZE(ShapesInquiry);
+};
+
+// Like a MemberChange: holds the machine level, or lets it rise again [U3].
+struct HoldInquiry {
+  bool holds = true;
+  friend PAXOS_SERIALIZE(HoldInquiry, holds);
+};
+
+// Like a MemberChange, but for the server `keeper`, whether or not it leads [C5].
+struct KeepInquiry {
+  NodeId keeper{};
+  std::uint64_t token = 0;  // drawn for each request of the operator
+  friend PAXOS_SERIALIZE(KeepInquiry, keeper, token);
+};
 }  // namespace detail
 
 // A Question is for ServiceMachine::Answer.
 using Inquiry = std::variant<Question, StatusInquiry, MembersInquiry, MemberChange, HandOverInquiry,
-                             LocalInquiry>;
-// What a server takes. Inquiry stays as it was released, and has the same bytes.
-using AnyInquiry =
-    std::variant<Question, StatusInquiry, MembersInquiry, MemberChange, HandOverInquiry,
-                 LocalInquiry, ReadEmitted, OutlineInquiry, detail::VerdictInquiry>;
+                             LocalInquiry, ReadEmitted, OutlineInquiry, detail::VerdictInquiry,
+                             detail::ShapesInquiry, detail::HoldInquiry, detail::KeepInquiry>;
 
 // How a connection begins, for the side that says `ours`. A client with cluster 0 takes any.
 net::Greeting GreetingOf(const net::Hello& ours);

@@ -23,7 +23,7 @@ inline constexpr RequestId kShapesRequest{~std::uint64_t{2}};
 inline constexpr std::uint8_t kShapesNumberMax = 4;
 
 struct ShapesNotice {
-  std::uint8_t marker = 0x7f;  // the first byte of no AnyInquiry
+  std::uint8_t marker = 0x7f;  // the first byte of no Inquiry
   // Of the shapes of the requests that follow. 0: they have none.
   std::uint8_t number = 0;
   std::string shapes{};  // unless it is empty, the number stands for these from now on

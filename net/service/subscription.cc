@@ -51,23 +51,23 @@ class EventReader : public std::enable_shared_from_this<EventReader> {
     // Only a page moves the position, also an empty one. A caller who never waits for that long
     // would fall behind the events of other names.
     read_.wait = std::exchange(is_page_owed_, true) ? std::chrono::milliseconds{} : kServerWait;
-    asking_ = caller.Ask(read_, std::min(left, kPatience),
-                         [self = shared_from_this(), &caller,
-                          after = read_.after](const Result<std::string>& bytes) {
-                           self->OnAnswer(caller, self->TakePage(caller, after, bytes));
-                         });
+    asking_ = caller.AskForEvents(read_, std::min(left, kPatience),
+                                  [self = shared_from_this(), &caller,
+                                   after = read_.after](const Result<std::string>& bytes) {
+                                    self->OnAnswer(caller, self->TakePage(caller, after, bytes));
+                                  });
   }
 
   // For the next Next: a caller whose limit is shorter than a round trip would never get a page.
   void ReadAhead(Caller& caller) {
     if (std::exchange(is_reading_ahead_, true)) return;
     read_.wait = {};
-    caller.Ask(read_, kPatience,
-               [self = shared_from_this(), &caller,
-                after = read_.after](const Result<std::string>& bytes) {
-                 self->is_reading_ahead_ = false;
-                 static_cast<void>(self->TakePage(caller, after, bytes));
-               });
+    caller.AskForEvents(read_, kPatience,
+                        [self = shared_from_this(), &caller,
+                         after = read_.after](const Result<std::string>& bytes) {
+                          self->is_reading_ahead_ = false;
+                          static_cast<void>(self->TakePage(caller, after, bytes));
+                        });
   }
 
   Status TakePage(const Caller& caller, EventPosition after, const Result<std::string>& bytes) {

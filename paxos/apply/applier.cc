@@ -18,6 +18,7 @@ ApplyContext ContextOf(const Delivery& delivery, std::size_t place) {
 
 void Applier::GoOnBehind(const SnapshotInfo& snapshot) {
   applied_ = snapshot.mark;
+  last_index_ = snapshot.position.last_index;
   reply_digest_ = ReplyDigest(snapshot.replies);
   events_.OnRestored(snapshot);
 }
@@ -50,8 +51,11 @@ bool Applier::ApplyRestOf(Replica& replica, const Delivery& delivery, Backlog* b
     has_worked_ = true;
     if (HasFailed()) return false;  // [K3]
     reply_digest_.Add(applied);
+    last_index_ = context.index;
+    has_other_replies_ = last_index_ == expected_.index && reply_digest_ != expected_.digest;
+    if (has_other_replies_) return false;  // [U2]
     if (has_replayed_ && replica.reply_checks().IsCompared(context.index))
-      replica.OnReplies(ReplyCheck{context.index, reply_digest_.value()});
+      replica.OnReplies(replies());
     events_.OnApplied(context, applied);
     if (backlog == nullptr || backlog->NextOutcome() == nullptr) continue;
     replies_.push_back(Reply{context.index, std::move(applied.reply)});
@@ -112,6 +116,7 @@ bool Applier::IsReady(const Done& done, const Backlog& backlog) const {
 }
 
 Status Applier::failure() const {
+  if (has_other_replies_) return expected_.refusal;
   if (!HasDatabaseFailed()) return Status::Ok();
   const Status why = disk_->failure();
   const char* const advice =

@@ -48,6 +48,11 @@ class Applier {
   void Replay(Replica& replica, const Delivery& delivery);
   void EndReplay() { has_replayed_ = true; }
 
+  // See Node::ExpectReplies.
+  void Expect(const ReplyCheck& earlier, Status refusal) {
+    expected_ = {earlier.index, ReplyDigest(earlier.replies), std::move(refusal)};
+  }
+
   // See Node::SliceBy.
   void SliceBy(std::function<bool(Instant)> is_over) { is_slice_over_ = std::move(is_over); }
   void BeginTurn(Instant now) { turn_ = now; }
@@ -67,19 +72,30 @@ class Applier {
   bool ApplyAndReport(Replica& replica, Backlog& backlog);
   [[nodiscard]] bool has_reports_left() const { return has_reports_left_; }
 
-  // [K3] The machine's database has failed. Nothing is applied or reported from then on.
-  [[nodiscard]] bool HasFailed() const { return !IsLent() && HasDatabaseFailed(); }
+  // [K3] [U2] The machine's database has failed, or its replies are not the expected ones. Nothing
+  // is applied or reported from then on.
+  [[nodiscard]] bool HasFailed() const {
+    return has_other_replies_ || (!IsLent() && HasDatabaseFailed());
+  }
   [[nodiscard]] Status failure() const;
 
   [[nodiscard]] bool has_replayed() const { return has_replayed_; }
   // The state machine reflects everything up to here, and the digest covers all that it replied.
   [[nodiscard]] Slot applied() const { return applied_; }
   [[nodiscard]] const ReplyDigest& reply_digest() const { return reply_digest_; }
+  // The last command that was applied, with that digest.
+  [[nodiscard]] ReplyCheck replies() const { return {last_index_, reply_digest_.value()}; }
 
  private:
   struct Reply {
     CommandIndex index{};
     std::optional<std::string> text{};
+  };
+
+  struct Expected {
+    CommandIndex index{};
+    ReplyDigest digest{};
+    Status refusal{};
   };
 
   // True: all of it is applied. `backlog` is null in a replay.
@@ -99,7 +115,10 @@ class Applier {
   bool has_replayed_ = false;
   Slot applied_;
   std::size_t begun_ = 0;  // so many commands of the next slot are applied too
+  CommandIndex last_index_;
   ReplyDigest reply_digest_;
+  Expected expected_;
+  bool has_other_replies_ = false;
   std::vector<Reply> replies_;  // until their outcomes are reported, which find them by index
   std::function<bool(Instant)> is_slice_over_;
   MachineOwner* owner_ = nullptr;

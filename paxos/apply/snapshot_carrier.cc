@@ -69,13 +69,13 @@ bool SnapshotCarrier::SkipIfDamaged(DurableState& durable) {
   if (disk_ != nullptr || !storage_.Heals() || mark == Slot{} || durable.forgotten != Slot{})
     return false;
   const Status read = SnapshotLoader::Check(durable.snapshot, storage_);
-  if (!ShowsDamage(read)) return false;
+  if (!ShowsDamage(read) && !prefers_log_) return false;
   for (Slot next{1}; next <= mark;) {
     const auto entries = storage_.ReadChosen(next, mark, kReadBytes);
     if (!entries || entries->empty()) return false;
     next = entries->back().slot.next();
   }
-  Note(read);
+  if (!read.ok()) Note(read);
   durable.snapshot = {};
   return true;
 }

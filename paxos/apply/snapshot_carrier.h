@@ -26,6 +26,8 @@ class SnapshotCarrier {
   SnapshotCarrier(Storage& storage, StateMachine& machine)
       : storage_(storage), machine_(machine), disk_(machine.disk_state()) {}
 
+  // SkipIfDamaged leaves out a whole snapshot too.
+  void PreferLog() { prefers_log_ = true; }
   // At a start, in this order. The first sets `durable.checkpoint` for a machine on disk.
   Status FindCheckpoint(const ReplicaOptions& options, DurableState& durable);
   // [H1] True: the snapshot is damaged, and is left out of `durable`, since the log has all of it.
@@ -87,6 +89,7 @@ class SnapshotCarrier {
   Status failure_;
   RefusedSnapshot refused_;
   bool is_loss_new_ = false;
+  bool prefers_log_ = false;
   DamageStatus damage_;
 };
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "paxos/compare/program.h"
 #include "paxos/core/log_position.h"
 
 namespace paxos::detail {
@@ -31,13 +32,19 @@ struct LogCheck {
   LogPosition position{};   // there
   bool has_forked = false;  // the sender knows that the receiver has another log [C3]
   ComparedState state{};
-  bool differs = false;  // the sender was outvoted in a comparison [C4]
+  bool differs = false;  // the sender does not serve its state [C4] [C5]
+  ProgramId program{};
+  // The last command that the sender has applied, and its ReplyDigest there [C5].
+  CommandIndex applied{};
+  std::uint32_t replies = 0;
   friend bool operator==(const LogCheck&, const LogCheck&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, LogCheck& c, unsigned /*version*/) {
     ar& Named("prefix", c.prefix) & Named("position", c.position) &
         Named("has_forked", c.has_forked) & Named("state", c.state);
     if (c.position.levels.core >= kInstanceLevel) ar& Named("differs", c.differs);  // [U1]
+    if (c.position.levels.core < kTermsLevel) return;
+    ar& Named("program", c.program) & Named("applied", c.applied) & Named("replies", c.replies);
   }
 };
 

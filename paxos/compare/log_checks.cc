@@ -64,17 +64,24 @@ void MarkMinorities(std::vector<ComparedMember>& members, const Configuration& r
 }  // namespace
 
 // A fork begins with a new leader, so its first entry is compared at once.
-void LogChecks::SendIfDue(const ReplicaView& view, Outbox& outbox, const ComparedState& own) {
+void LogChecks::SendIfDue(const ReplicaView& view, Outbox& outbox, const ComparedState& own,
+                          const ReplyCheck& replies) {
   if (view.level() < kComparingLevel || view.learner.IsHealing()) return;  // [U1]
   const LogPosition& position = view.learner.position();
   const bool has_news =
-      own != sent_.state || position.last_first_ballot != sent_.position.last_first_ballot;
+      own != sent_.state || position.last_first_ballot != sent_.position.last_first_ballot ||
+      (position.levels.core >= kTermsLevel && sent_.position.levels.core < kTermsLevel);
   if (view.now < next_ && !has_news) return;
   next_ = view.now + kBetweenLogChecks;
   idle_checks_ = !has_news && IsIdle(view) ? idle_checks_ + 1 : 0;
   if (idle_checks_ > kFirstIdleChecks && idle_checks_ % kIdleChecksPerSending != 0) return;
   sent_ = {.prefix = view.prefix(), .position = position, .state = own};
   sent_.differs = view.Differs() && view.level() >= kInstanceLevel;
+  if (view.level() >= kTermsLevel) {
+    sent_.program = view.options.program;
+    sent_.applied = replies.index;
+    sent_.replies = replies.replies;
+  }
   std::erase_if(heard_, [&](const auto& each) { return !view.everyone().Lists(each.first); });
   for (const NodeId node : view.everyone().voters()) {
     ReplyCheck message{.log = sent_};
@@ -99,6 +106,7 @@ void LogChecks::On(const ReplicaView& view, NodeId from, const LogCheck& check) 
   if (check.differs) differing_.insert(from);
   Heard& heard = heard_[from];
   heard.prefix = std::max(heard.prefix, check.prefix);
+  if (check.position.levels.core >= kTermsLevel) heard.program = check.program;
   ComparedState& state = heard.state;
   const bool has_restarted = check.state.slot < state.slot && state.slot <= check.prefix;
   if (has_restarted) state.step = std::max(state.step, ComparedState::Step::kSkipped);
@@ -106,21 +114,27 @@ void LogChecks::On(const ReplicaView& view, NodeId from, const LogCheck& check) 
     state = check.state;
 }
 
-void LogChecks::JudgeOwnState(const ReplicaView& view, const ComparedState& own) {
-  const auto state_of = [&](NodeId node) {
-    if (node == view.self()) return own;
-    const auto heard = heard_.find(node);
-    return heard == heard_.end() || HasForkedFrom(node) ? ComparedState{} : heard->second.state;
-  };
-  for (const NodeId voter : view.voters().voters()) {
-    const ComparedState state = state_of(voter);
-    if (state.slot != own.slot || state.step != own.step) continue;
-    if (!view.voters().HasQuorum([&](NodeId node) { return state_of(node) == state; })) continue;
-    const bool is_news =
-        state == own ? differing_.erase(view.self()) != 0 : differing_.insert(view.self()).second;
-    if (is_news) SendSoon();
-    return;
-  }
+void LogChecks::OnLinkDown(NodeId peer) {
+  if (const auto heard = heard_.find(peer); heard != heard_.end()) heard->second.program.reset();
+}
+
+void LogChecks::SetOwnDifference(NodeId self, bool differs) {
+  if (differs ? differing_.insert(self).second : differing_.erase(self) != 0) SendSoon();
+}
+
+ComparedState LogChecks::StateOf(NodeId peer) const {
+  const auto heard = heard_.find(peer);
+  return heard == heard_.end() || HasForkedFrom(peer) ? ComparedState{} : heard->second.state;
+}
+
+Slot LogChecks::PrefixOf(NodeId peer) const {
+  const auto heard = heard_.find(peer);
+  return heard == heard_.end() ? Slot{} : heard->second.prefix;
+}
+
+std::optional<ProgramId> LogChecks::ProgramOf(NodeId peer) const {
+  const auto heard = heard_.find(peer);
+  return heard == heard_.end() ? std::nullopt : heard->second.program;
 }
 
 bool LogChecks::IsCutOff(const ReplicaView& view) const {

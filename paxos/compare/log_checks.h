@@ -6,14 +6,12 @@
 // Nothing is written: which side to keep is for the operator to say. A node that restarts hears of
 // the fork from the other side, or finds it again.
 //
-// The same messages carry the checksums of the states [C4]. If a majority of all voters has saved
-// the same state, each node that has saved another marks itself as *differing*, and each that has
-// saved the same one clears that mark. A marked node gives its state to nobody, and avoids the
-// lead. It still votes: equal states can have unequal bytes, and a false alarm must not cost the
-// quorum.
+// The same messages carry the checksums of states and replies, and say which program the sender
+// runs. divergence.h judges those.
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 
 #include "paxos/compare/comparison.h"
@@ -25,21 +23,26 @@ namespace paxos::detail {
 
 class LogChecks {
  public:
-  LogChecks(const ReplicaOptions& options, const DurableState& durable) {
-    if (durable.differs) differing_.insert(options.self);
-  }
-
   // At the end of a turn. It needs no timer, since heartbeats or election time-outs make turns.
-  void SendIfDue(const ReplicaView& view, Outbox& outbox, const ComparedState& own);
+  // `replies` is of the last command that this node has applied.
+  void SendIfDue(const ReplicaView& view, Outbox& outbox, const ComparedState& own,
+                 const ReplyCheck& replies);
   void SendSoon() {
     next_ = Instant::min();
     idle_checks_ = 0;
   }
   void On(const ReplicaView& view, NodeId from, const LogCheck& check);
-  // Sets or clears this node's mark, if a majority has saved one state at the slot of `own`.
-  void JudgeOwnState(const ReplicaView& view, const ComparedState& own);
-  // The members with that mark, perhaps this node too.
+  // Another program may come back.
+  void OnLinkDown(NodeId peer);
+  void SetOwnDifference(NodeId self, bool differs);
+
+  // The members that do not serve their state, perhaps this node too.
   [[nodiscard]] const std::set<NodeId>& differing() const { return differing_; }
+  // ---- as a peer has told last
+  [[nodiscard]] ComparedState StateOf(NodeId peer) const;
+  [[nodiscard]] Slot PrefixOf(NodeId peer) const;
+  // None unless it is connected, and the log is at kTermsLevel.
+  [[nodiscard]] std::optional<ProgramId> ProgramOf(NodeId peer) const;
 
   [[nodiscard]] bool HasForkedFrom(NodeId peer) const { return forked_.contains(peer); }
   // A member has another log, and no leader vouches for this one.
@@ -59,8 +62,9 @@ class LogChecks {
   struct Heard {
     Slot prefix{};
     ComparedState state{};
+    std::optional<ProgramId> program{};
     friend bool operator==(const Heard&, const Heard&) = default;
-    friend PAXOS_SERIALIZE(Heard, prefix, state);
+    friend PAXOS_SERIALIZE(Heard, prefix, state, program);
   };
 
   // The group is on trunks, and all its logs are equal and stand still.

@@ -46,6 +46,12 @@ class Learner {
     return !IsHealing() ? prefix_ : loss_ == Loss::kEntry ? delivered_ : delivered_.prev();
   }
 
+  // [C5] Another node's KeepCommand is chosen in `slot`, so this node needs a snapshot to get past
+  // it. With 0, it does not.
+  void BarAt(Slot slot) { barrier_ = slot; }
+  [[nodiscard]] Slot barrier() const { return barrier_; }
+  [[nodiscard]] bool AwaitsKeptState() const { return barrier_ > prefix_; }
+
   // `slot` is chosen with `entry`; slots may come out of order and repeatedly. Returns the entries
   // by which the prefix grew, in order.
   std::vector<ChosenEntry> OnChosen(Slot slot, const SharedEntry& entry);
@@ -87,7 +93,8 @@ class Learner {
         Named("deliveries", l.deliveries_) & Named("configurations", l.configurations_);
     ar& Named("loss", l.loss_);
     if (l.position_.levels.core >= kComparingLevel)
-      ar& Named("digests", l.digests_) & Named("comparison", l.comparison_);
+      ar& Named("digests", l.digests_) & Named("comparison", l.comparison_) &
+          Named("barrier", l.barrier_);
   }
 
  private:
@@ -103,6 +110,7 @@ class Learner {
   std::vector<Delivery> deliveries_;
   std::vector<std::uint32_t> digests_;  // of the slots right before `delivered_`
   SnapshotInfo comparison_;
+  Slot barrier_;
 
   Slot tail_first_;               // slot of tail_.front()
   std::deque<SharedEntry> tail_;  // tail_first_ .. prefix_

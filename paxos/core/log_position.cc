@@ -34,10 +34,13 @@ std::string ShortText(EntryStanding standing) {
 }
 
 bool IsForStateMachine(const Entry& entry) {
-  return !RaiseOf(entry) && !ConfigurationOf(entry) && !detail::IsComparison(entry);
+  return !RaiseOf(entry) && !ConfigurationOf(entry) && !detail::IsComparison(entry) &&
+         !detail::IsKeep(entry);
 }
 
 EntryStanding LogPosition::Pass(const Entry& entry) {
+  // [C5] Nodes wait for a snapshot at this entry before they can know whether it is void.
+  if (detail::IsKeep(entry)) kept_from = last_index.next();
   if (entry.first_ballot < last_first_ballot) return EntryStanding::kVoid;  // [V1]
   last_first_ballot = entry.first_ballot;
   log_time = std::max(log_time, entry.log_time);  // [T1] the running maximum

@@ -15,7 +15,7 @@ bool IsKnown(EntryStanding standing);
 std::string ShortText(EntryStanding standing);
 
 // False for the entries that replicas propose for themselves: they raise the log, hold a
-// configuration, or have the states compared.
+// configuration, have the states compared, or pick the state to keep.
 bool IsForStateMachine(const Entry& entry);
 
 // A value, so that a new leader can look ahead over what it recovered without delivering it.
@@ -26,6 +26,7 @@ struct LogPosition {
   Levels levels{};           // in force [U1]
   std::uint32_t digest = 0;  // of the entries in force, from the raise to kComparingLevel on [C3]
   detail::Instance instance{};  // from just after the raise to kInstanceLevel on [N3]
+  CommandIndex kept_from{};  // the first command after the last KeepCommand; 0: there is none [C5]
 
   // Moves over `entry` and says whether it is in force. [V1] [T1]
   EntryStanding Pass(const Entry& entry);
@@ -37,6 +38,7 @@ struct LogPosition {
         Named("last_index", p.last_index) & Named("levels", p.levels);
     if (p.levels.core >= kComparingLevel) ar& Named("digest", p.digest);  // [U1]
     if (p.levels.core >= kInstanceLevel) ar& Named("instance", p.instance);
+    if (p.levels.core >= kTermsLevel) ar& Named("kept_from", p.kept_from);
   }
 };
 

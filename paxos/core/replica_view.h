@@ -25,7 +25,7 @@ struct ReplicaView {
   const Upgrade& upgrade;
   const OwnMachine& machine;
   Instant now;
-  const std::set<NodeId>& differing;  // the members that were outvoted in a comparison [C4]
+  const std::set<NodeId>& differing;  // the members that do not serve their state [C4] [C5]
 
   [[nodiscard]] NodeId self() const { return options.self; }
   [[nodiscard]] Slot prefix() const { return learner.prefix(); }

@@ -68,7 +68,9 @@ void Fetcher::AskForFirst(const ReplicaView& view, Outbox& outbox) {
   }
   if (!catch_up_.IsBehind(view.reached()) || catch_up_.at() == view.self()) return;
   const Slot first = view.reached().next();
-  if (HasEnoughToDo(view, outbox) || early().FirstMissingFrom(first) != first) return;
+  const bool is_barred = first == view.learner.barrier();  // [C5]
+  if (HasEnoughToDo(view, outbox) || (!is_barred && early().FirstMissingFrom(first) != first))
+    return;
   const bool is_repeated = catch_up_.HasAskedAfter(view.reached());
   const auto fetch =
       catch_up_.NextFetch(view.now, view.reached(), view.options.retransmit_interval);
@@ -77,6 +79,11 @@ void Fetcher::AskForFirst(const ReplicaView& view, Outbox& outbox) {
   pace_.OnAsked(view.now);
   if (view.learner.loss() == Learner::Loss::kState)
     return outbox.Send(whom, WishFor(view.BehindDelivered()));
+  if (is_barred) {
+    SnapshotInfo beyond = view.BehindDelivered();
+    beyond.mark = first;
+    return outbox.Send(whom, WishFor(std::move(beyond)));
+  }
   // Nobody knows how far these gaps go: the own log may go on, or the peer's may end.
   if (view.learner.IsHealing() || WantsAll()) return outbox.Send(whom, *fetch);
   if (is_repeated) slots_.Restart();
@@ -92,7 +99,7 @@ void Fetcher::AskAhead(const ReplicaView& view, Outbox& outbox) {
       outbox.Send(pull_.at(), FetchSnapshot{pull_.wanted(), *offset});
     return;
   }
-  if (HasEnoughToDo(view, outbox) || WantsAll()) return;
+  if (HasEnoughToDo(view, outbox) || WantsAll() || view.learner.AwaitsKeptState()) return;
   while (const auto fetch = slots_.AskAhead(view, catch_up_.target()))
     outbox.Send(slots_.peer(), *fetch);
 }

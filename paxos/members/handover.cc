@@ -10,18 +10,14 @@ namespace {
 
 bool CouldLead(const ReplicaView& view, const Followers& followers, NodeId node) {
   return view.voters().Lists(node) && view.configurations().newest_voters().Lists(node) &&
+         !view.differing.contains(node) &&
          (node == view.self() || followers.IsReady(view.now, node));
 }
 
-// [C4] A state that was not outvoted counts more than any priority.
-auto ClaimToLead(const ReplicaView& view, const MemberInfo& member) {
-  return std::pair(!view.differing.contains(member.node), member.priority);
-}
-
-// Of the other voters that are ready, the one with the best claim, and then the longest log.
+// Of the other voters that are ready, the one with the highest priority, and then the longest log.
 std::optional<MemberInfo> BestSuccessor(const ReplicaView& view, const Followers& followers) {
   const auto rank = [&](const MemberInfo& member) {
-    return std::tuple(ClaimToLead(view, member), followers.HealthOf(view.now, member.node)->chosen);
+    return std::tuple(member.priority, followers.HealthOf(view.now, member.node)->chosen);
   };
   std::optional<MemberInfo> best;
   for (const Configuration known = view.KnownMembers(); const MemberInfo& member : known.members) {
@@ -82,13 +78,13 @@ std::optional<ChangeAnswer> Succession::Objection(const ReplicaView& view,
   if (successor == nullptr) return refuse("node " + ShortText(to) + " is no member");
   if (successor->role != MemberRole::kVoter)
     return refuse(TitleOf(*successor) + " " + detail::kNoVoterWords, ErrorReason::kMembersNotReady);
+  if (view.differing.contains(to))  // [C4] [C5]
+    return refuse("the state of " + TitleOf(*successor) + " differs from that of the cluster");
   if (!CouldLead(view, followers, to))
     return not_ready(TitleOf(*successor) + " " + detail::kMemberDownWords);
   for (const MemberInfo& other : members.members) {
-    if (ClaimToLead(view, other) <= ClaimToLead(view, *successor)) continue;
+    if (other.priority <= successor->priority) continue;
     if (!CouldLead(view, followers, other.node)) continue;
-    if (view.differing.contains(to))
-      return refuse("the state of " + TitleOf(*successor) + " differs from that of a majority");
     return refuse(TitleOf(other) + " has a higher priority than " + TitleOf(*successor) +
                   ", and would take the lead back: change the priorities instead");
   }
@@ -107,8 +103,8 @@ Handover Succession::BeginIfDue(const ReplicaView& view, const Followers& follow
   if (!best || view.now < next_handover_) return {};
   const Configuration known = view.KnownMembers();
   const MemberInfo* self = known.Find(view.self());
-  const bool is_preferred = ClaimToLead(view, *best) > ClaimToLead(view, *self) &&
-                            (view.Differs() || followers.IsSteady(view.now, best->node));
+  const bool is_preferred =
+      best->priority > self->priority && followers.IsSteady(view.now, best->node);
   if (is_preferred || !view.voters().Lists(view.self())) return Begin(view, followers, best->node);
   return {};
 }

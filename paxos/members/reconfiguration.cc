@@ -98,9 +98,9 @@ Reconfiguration::Progress Reconfiguration::Ask(const ReplicaView& view, const Fo
 bool Reconfiguration::Settle(const ReplicaView& view, const Followers& followers) {
   if (proof_) TendProof(view, followers);
   if (next_ || !KnowsNewestMembers(view)) return false;
-  // The founders have no step to take. Only a mark [C4] or their priorities can move the lead.
+  // The founders have no step to take. Only their priorities can move the lead.
   if (view.configurations().newest().version == 0)
-    return view.Differs() || std::ranges::any_of(view.options.known_members, &MemberInfo::priority);
+    return std::ranges::any_of(view.options.known_members, &MemberInfo::priority);
   auto step = PlanStep(Survey(view, followers), view.self(), view.proposer.leading()->next_slot);
   if (step) Want(view, *std::move(step), std::nullopt);
   return !next_;

@@ -54,7 +54,8 @@ struct Leadership {
     ar& Named("heartbeats", l.heartbeats) & Named("leader_reads", l.reads) &
         Named("reconfiguration", l.reconfiguration) & Named("succession", l.succession) &
         Named("waiting_raise", l.waiting_raise) & Named("wants_comparison", l.wants_comparison) &
-        Named("last_comparison", l.last_comparison) & Named("overworked", l.overworked) &
+        Named("last_comparison", l.last_comparison) &
+        Named("has_proposed_keep", l.has_proposed_keep) & Named("overworked", l.overworked) &
         Named("far", l.far) & Named("last_prompt_beat", l.last_prompt_beat) &
         Named("accept_window", l.accept_window) & Named("full_until", l.full_until);
   }
@@ -69,6 +70,7 @@ struct Leadership {
   // [C4] So does a comparison.
   bool wants_comparison = false;
   Slot last_comparison;
+  bool has_proposed_keep = false;  // [C5] and it is not chosen yet
   // Followers whose last ack has asked for no more work.
   std::set<NodeId> overworked;
   // Followers with an ack that took longer than a heartbeat interval, and when it came. They stay

@@ -48,8 +48,8 @@ Replica::Replica(const ReplicaOptions& options, const DurableState& durable, Ins
       passed_reads_(options),
       grants_(options, durable, now),
       upgrade_(options, durable),
-      reply_checks_(options),
-      log_checks_(options, durable) {
+      divergence_(options, durable) {
+  FollowDivergence();
   if (durable.was_interrupted) doubt_ = detail::Doubt::AfterUncleanStop();  // [N2]
   if (durable.is_in_doubt) doubt_.emplace();
   peers_.OnMembersReplayed(view());
@@ -83,6 +83,7 @@ void Replica::OnStoredEntries(std::span<const ChosenEntry> entries) {
 // no handler has to ask that again.
 void Replica::Receive(Instant now, const Envelope& envelope) {
   Advance(now);
+  if (IsSavingForStop()) return;
   if (!peers_.Admit(view(), outbox_, envelope)) return;  // [N1] [U1]
   if (log_checks_.Ignores(view(), envelope)) return;     // [C3]
   const NodeId from = envelope.from;
@@ -116,6 +117,10 @@ void Replica::Receive(Instant now, const Envelope& envelope) {
 }
 
 Output Replica::TakeOutput() {
+  if (IsSavingForStop()) {
+    if (MaySaveState()) log_.SaveForStop(view(), outbox_);
+    return outbox_.Take(now_, learner_.prefix());
+  }
   if (!fetcher_.early().empty()) LearnEarlyEntries();
   if (doubt_) EndDoubtIfCaughtUp();
   if (IsLeading()) {
@@ -125,7 +130,8 @@ Output Replica::TakeOutput() {
   }
   if (!is_removed()) fetcher_.Fetch(view(), outbox_);
   if (log_.IsOfMachineOnDisk()) fetcher_.RemindSender(view(), outbox_);
-  if (peers_.AreMet(now_) && !is_removed()) log_checks_.SendIfDue(view(), outbox_, log_.compared());
+  if (peers_.AreMet(now_) && !is_removed())
+    log_checks_.SendIfDue(view(), outbox_, log_.compared(), divergence_.applied(view()));
   if (MaySaveState()) {
     OnForgotten(log_.CutDamageIfCovered(view(), outbox_));
     log_.TakeSnapshotIfDue(view(), outbox_);
@@ -140,7 +146,7 @@ Output Replica::TakeOutput() {
 void Replica::Propose(Instant now, ProposalId id, Command command, Urgency urgency) {
   Advance(now);
   if (IsReserved(command)) return RefuseProposal(id, Refusal::kTooLarge);
-  if (!IsLeading()) return RefuseProposal(id, Refusal::kNotLeader);
+  if (!IsLeading() || stopping_ != Stopping::kNo) return RefuseProposal(id, Refusal::kNotLeader);
   if (leadership_->PushesBack(view(), urgency)) return RefuseProposal(id, Refusal::kOverloaded);
   if (urgency == Urgency::kUser && HasLongQueue(command.size(), detail::Sender::kIdle))
     return RefuseProposal(id, Refusal::kOverloaded);
@@ -174,6 +180,7 @@ void Replica::ShedBurst() {
 
 void Replica::OpenSlots() {
   proposer_.LimitWindow(leadership_->LimitOfAccepts(view()));
+  if (divergence_.IsKeeping(now_)) ProposeKeep();
   if (const auto nodes = std::exchange(leadership_->waiting_raise, std::nullopt))
     RaiseIfUnderstoodBy(*nodes);
   if (auto id = DueInstanceEntry(view()); id && !handover_.IsUnderWay())
@@ -247,8 +254,16 @@ void Replica::On(NodeId from, const Accepted& message) {
 
 // `slot` is chosen. Each entry by which the prefix grows is stored, unless this node's vote has
 // stored it already, and is then applied, and its callers are told.
-void Replica::Learn(Slot slot, const SharedEntry& entry) {
+bool Replica::Learn(Slot slot, const SharedEntry& entry) {
   upgrade_.Note(*entry);
+  if (const NodeId keeper = entry->first_ballot.node;
+      detail::IsKeep(*entry) && keeper != options_.self && !divergence_.IsKeeping(now_)) {  // [C5]
+    if (learner_.barrier() == slot) return false;
+    learner_.BarAt(slot);
+    FollowDivergence();
+    fetcher_.Want(slot, keeper);
+    return false;
+  }
   const std::uint64_t version = configurations().newest().version;
   for (const ChosenEntry& grown : learner_.OnChosen(slot, entry)) {
     const AcceptedEntry* accepted = acceptor_.Find(grown.slot);
@@ -266,6 +281,10 @@ void Replica::Learn(Slot slot, const SharedEntry& entry) {
     log_.OnDelivered(delivery.slot, *delivery.entry);
     if (delivery.slot == learner_.comparison().mark)
       log_.OnComparison(view(), outbox_, MaySaveState() && !fetcher_.IsPulling());
+    if (detail::IsKeep(*delivery.entry)) {
+      divergence_.OnKept(view(), delivery.entry->first_ballot.node);
+      if (IsLeading()) leadership_->has_proposed_keep = false;
+    }
     outbox_.Apply(std::move(delivery));
   }
   if (IsLeading()) {
@@ -274,6 +293,7 @@ void Replica::Learn(Slot slot, const SharedEntry& entry) {
   }
   if (configurations().newest().version != version) OnMembersChanged();
   AnswerReadsUpToPrefix();
+  return true;
 }
 
 // [C1] A mark speaks of the leader's own ballot: only what was accepted in that ballot is known to
@@ -289,7 +309,7 @@ void Replica::LearnOwnVotes(const Ballot& ballot, Slot mark) {
   while (learner_.prefix() < mark && !is_removed()) {
     const AcceptedEntry* accepted = acceptor_.Find(learner_.prefix().next());
     if (accepted == nullptr || accepted->ballot != ballot) break;
-    Learn(accepted->slot, SharedEntry(accepted->entry));
+    if (!Learn(accepted->slot, SharedEntry(accepted->entry))) break;
   }
 }
 
@@ -349,7 +369,8 @@ void Replica::ResumeCampaign() {
 void Replica::Campaign(Instant now) {
   Advance(now);
   if (!proposer_.IsIdle()) StepDown();
-  if (!peers_.MayCampaign(view()) || IsHealing() || doubt_) return;
+  if (!peers_.MayCampaign(view()) || IsHealing() || doubt_ || Differs()) return;  // [C5]
+  if (stopping_ != Stopping::kNo) return;
   if (const Ballot next = proposer_.NextBallot(highest_seen_); detail::IsForRecovery(next))
     highest_seen_ = next;
   TakeBallot();
@@ -647,6 +668,7 @@ void Replica::StepDown() {
 
 void Replica::OnTime(Instant now) {
   Advance(now);
+  if (IsSavingForStop()) return;
   if (IsPostponedMarkDue()) TakePostponedMark();
   if (now_ >= NextGiveUp()) {
     if (now_ >= handover_.until()) handover_ = {};
@@ -661,6 +683,7 @@ void Replica::OnTime(Instant now) {
 }
 
 Instant Replica::next_wakeup() const {
+  if (IsSavingForStop()) return kNever;
   if (IsPostponedMarkDue()) return now_;
   Instant next = IsLeading() ? leadership_->heartbeats.next() : NextElection();
   next = std::min({next, NextGiveUp(), grants_.next_due()});
@@ -710,8 +733,8 @@ void Replica::AskForVotes() {
   // A pull that waits for its sender must not hold it back: that may be the leader who is gone.
   if (!peers_.MayCampaign(view()) || !MayVote() || fetcher_.IsStoringAPart(view()))
     return election_.Rearm(now_);
-  const bool lets_others_first = WouldLeadPoorly() || Differs();  // [C4]
-  if (lets_others_first && !election_.IsOverdue(now_)) return election_.Rearm(now_);
+  const bool lets_others_first = WouldLeadPoorly() && !election_.IsOverdue(now_);
+  if (lets_others_first || Differs() || stopping_ != Stopping::kNo) return election_.Rearm(now_);
   outbox_.SendToAll(voters(), election_.Ask(now_, proposer_.NextBallot(highest_seen_)));
 }
 
@@ -736,7 +759,6 @@ void Replica::On(NodeId from, const PreVoteReply& message) {
 
 void Replica::On(NodeId from, const TakeOver& message) {
   if (!proposer_.IsIdle() || acceptor_.HasPromisedAbove(message.ballot) || !MayVote()) return;
-  if (Differs() && view().level() < kInstanceLevel) return;  // [C4] the leader cannot know
   YieldTo(message.ballot);
   OnMark(message.ballot, message.chosen_prefix, from);
   if (peers_.MayCampaign(view())) Campaign(now_);
@@ -759,6 +781,7 @@ void Replica::OnLinkDown(Instant now, NodeId peer) {
   Advance(now);
   if (doubt_) doubt_->OnSignOfLife(view(), peer);
   upgrade_.OnPeerGone(peer);
+  log_checks_.OnLinkDown(peer);
   fetcher_.OnLinkDown(peer);
   if (handover_.to() == peer) handover_ = {};
   election_.pings().OnLinkDown(now_, peer);
@@ -914,7 +937,7 @@ void Replica::OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot) {
   fetcher_.OnSaved(snapshot);
   if (snapshot.mark > learner_.reached()) return Install(snapshot);
   OnForgotten(log_.OnSaved(view(), outbox_, snapshot).value_or(0));
-  if (const auto own = log_.SavedAt(log_.compared().slot)) log_checks_.JudgeOwnState(view(), *own);
+  JudgeState(log_.compared().slot);
 }
 
 void Replica::OnForgotten(std::uint64_t bytes) {
@@ -937,7 +960,11 @@ void Replica::Install(const SnapshotInfo& snapshot) {
   if (!proposer_.IsIdle()) StepDown();
   upgrade_.Require(snapshot.position.levels);
   const bool was_healing = IsHealing();
+  const bool is_kept =
+      learner_.AwaitsKeptState() || snapshot.position.kept_from != learner_.position().kept_from;
   learner_.Install(snapshot);
+  if (is_kept) divergence_.OnKept(view(), NodeId{});  // [C5]
+  FollowDivergence();
   OnMembersChanged();
   if (was_healing) peers_.OnMembersReplayed(view());
   acceptor_.DropChosen(snapshot.mark);
@@ -964,6 +991,27 @@ void Replica::OnSnapshotLost(Instant now, Slot mark) {
   fetcher_.OnLost(view(), mark);
 }
 
+void Replica::SaveForStop(Instant now) {
+  Resign(now);
+  fetcher_.Stop();
+  stopping_ = Stopping::kSaving;
+}
+
+bool Replica::IsSettled() const {
+  if (acceptor_.Find(learner_.prefix().next()) != nullptr) return false;
+  if (!IsLeading()) return true;
+  const auto knows_all = [&](NodeId node) {
+    const auto health = leadership_->followers.HealthOf(now_, node);
+    return node == options_.self || !upgrade_.ToldBy(node) ||
+           (health && health->chosen >= learner_.prefix());
+  };
+  return proposer_.leading()->window.empty() && std::ranges::all_of(everyone().voters(), knows_all);
+}
+
+bool Replica::HasSavedForStop() const {
+  return IsSavingForStop() && !(MaySaveState() && log_.HasUnsavedCommands(view()));
+}
+
 // ---- comparing states and replies -----------------------------------------------------------
 
 void Replica::CompareStates(Slot since) {
@@ -977,33 +1025,79 @@ void Replica::ProposeComparison() {
       !proposer_.ProposeAlone(now_, learner_.prefix(), detail::ComparisonCommand());
 }
 
-// Programs below the level do not know the message [U1].
+// Programs below the level do not know the message [U1]. A marked node has no say any more.
 void Replica::OnReplies(const ReplyCheck& own) {
   if (view().level() < kSnapshotLevel) return;
   for (const NodeId member : everyone().voters())
-    if (member != options_.self) outbox_.Send(member, own);
+    if (member != options_.self && !divergence_.is_marked()) outbox_.Send(member, own);
   On(options_.self, own);
 }
 
 void Replica::On(NodeId from, const ReplyCheck& message) {
   if (from != options_.self && !everyone().Lists(from)) return;
-  if (message.index == CommandIndex{}) {
-    log_checks_.On(view(), from, message.log);
-    if (const auto own = log_.SavedAt(message.log.state.slot))
-      log_checks_.JudgeOwnState(view(), *own);
-    if (log_checks_.HasForkedFrom(from)) {
-      fetcher_.DropEarlyEntries();
-      forwarded_reads_.ForgetPeer();
-      election_.OnLinkDown(now_, from);
-    } else if (!doubt_ && !IsCutOffByFork()) {  // [C3] `from` may have joined the other side
-      fetcher_.OnPrefixOfPeer(view(), from, message.log.prefix);
-      forwarded_reads_.OnPeerHeard(view(), from);
-    }
-    return;
+  if (message.index == CommandIndex{}) return On(from, message.log);
+  divergence_.OnReplies(view(), log_checks_, outbox_, from, message);
+  FollowDivergence();
+}
+
+void Replica::On(NodeId from, const detail::LogCheck& check) {
+  log_checks_.On(view(), from, check);
+  if (log_checks_.HasForkedFrom(from)) {
+    fetcher_.DropEarlyEntries();
+    forwarded_reads_.ForgetPeer();
+    return election_.OnLinkDown(now_, from);
   }
-  reply_checks_.OnCheck(from, message);
-  if (!reply_checks_.DiffersAt(message.index)) return;
-  if (const auto since = reply_checks_.WhereAstray(voters())) outbox_.ReportDivergence(*since);
+  if (!doubt_ && !IsCutOffByFork()) {  // [C3] `from` may have joined the other side
+    fetcher_.OnPrefixOfPeer(view(), from, check.prefix);
+    forwarded_reads_.OnPeerHeard(view(), from);
+  }
+  // [C5] With few commands, nodes are mostly equally far, and so are compared each second.
+  if (const ReplyCheck own = divergence_.applied(view());
+      own.index == check.applied && own.index != CommandIndex{}) {
+    divergence_.OnReplies(view(), log_checks_, outbox_, from, {check.applied, check.replies});
+    divergence_.OnReplies(view(), log_checks_, outbox_, options_.self, own);
+  }
+  JudgeState(check.state.slot);
+}
+
+void Replica::JudgeState(Slot compared) {
+  using enum detail::Divergence::Saved;
+  if (const auto own = log_.SavedAt(compared))
+    divergence_.OnStates(view(), log_checks_, *own,
+                         log_.compared() == *own ? kByThisProcess : kEarlier);
+  FollowDivergence();
+}
+
+// [C5] A node in doubt takes a ballot to recover, and not to lead [N2].
+void Replica::FollowDivergence() {
+  const bool differs = divergence_.Differs() || learner_.AwaitsKeptState();
+  log_checks_.SetOwnDifference(options_.self, differs);
+  if (differs && !proposer_.IsIdle() && !doubt_) StepDown();
+}
+
+ChangeAnswer Replica::KeepState(Instant now, std::uint64_t token) {
+  Advance(now);
+  if (view().level() < kTermsLevel)
+    return detail::RefuseChange(
+        std::string("a state can be picked once all members have ") + detail::kOldMembersWords,
+        ErrorReason::kOldServers);
+  if (!peers_.MayCampaign(view()) || IsHealing())
+    return detail::RefuseChange(
+        "only a voter whose disk is whole can give its state to the others");
+  divergence_.Keep(view(), token);
+  if (divergence_.IsKeeping(now_)) {
+    learner_.BarAt(Slot{});
+    FollowDivergence();
+    if (proposer_.IsIdle()) Campaign(now_);
+    EndRest();
+  }
+  return divergence_.ProgressOfKeeping(view(), log_checks_);
+}
+
+void Replica::ProposeKeep() {
+  if (leadership_->has_proposed_keep) return;
+  leadership_->has_proposed_keep =
+      proposer_.ProposeAlone(now_, learner_.prefix(), detail::KeepCommand());
 }
 
 // ---- what it is like ------------------------------------------------------------------------
@@ -1027,7 +1121,10 @@ Membership Replica::AwaitedMembers() const {
 }
 
 StateComparison Replica::comparison() const {
-  return detail::AmongAwaited(log_checks_.Compare(view(), log_.compared()), AwaitedMembers());
+  StateComparison last = log_checks_.Compare(view(), log_.compared());
+  if (last.slot != Slot{} && last.slot < divergence_.kept_at() && !last.Has(Likeness::kForked))
+    return {};
+  return detail::AmongAwaited(std::move(last), AwaitedMembers());
 }
 
 MembersStatus Replica::members(Instant now) const {
@@ -1040,7 +1137,7 @@ NodeStatus Replica::Diagnose(Instant now, const DamageStatus& damage) const {
   detail::Condition condition{
       .disk = outbox_.disk(),
       .followers = IsLeading() ? &leadership_->followers : nullptr,
-      .replies_differ_at = reply_checks_.WhereAnyDiffers(),
+      .replies_differ_at = reply_checks().WhereAnyDiffers(),
       .is_removed = is_removed(),
       .has_met_peers = peers_.AreMet(std::max(now, now_)),
       .fetches_snapshot = fetcher_.IsPulling(),
@@ -1051,7 +1148,7 @@ NodeStatus Replica::Diagnose(Instant now, const DamageStatus& damage) const {
       .was_interrupted = doubt_ && doubt_->is_limited(),
       .follows_in_doubt = doubt_ && doubt_->FollowsLeader(view(now)),
       .is_cut_off_by_fork = IsCutOffByFork(),
-      .differs = Differs(),
+      .differs = Differs() && !learner_.AwaitsKeptState(),
       .is_last_source = log_.IsLastSource(view(now)),
       .doubt_awaits = doubt_ ? doubt_->Awaited(view()) : std::vector<NodeId>{},
       .strangers = peers_.Strangers(view(now)),

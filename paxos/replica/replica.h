@@ -16,6 +16,7 @@
 #include <span>
 #include <utility>
 
+#include "paxos/compare/divergence.h"
 #include "paxos/compare/log_checks.h"
 #include "paxos/core/acceptor.h"
 #include "paxos/core/learner.h"
@@ -111,6 +112,18 @@ class Replica {
   // The state machine has replied so much up to there (reply_checks.h). For the commands at which
   // reply_checks() compares; not in a replay.
   void OnReplies(const ReplyCheck& own);
+  // The same for the last command that was applied, at the end of each turn.
+  void OnApplied(const ReplyCheck& own) { divergence_.OnApplied(own); }
+  // [C5] All members go on with this node's state. It needs no leader. Ask again with the same
+  // `token`, which is not 0, until it is done or refused.
+  ChangeAnswer KeepState(Instant now, std::uint64_t token);
+  // [U3] As a leader, it raises the machine level no higher.
+  void LimitMachineLevel(std::uint32_t level) { upgrade_.LimitMachineLevel(level); }
+  // [U2] The two steps of a clean stop. From the first on, it takes no command and does not try to
+  // lead, so that all members can learn the same last slot. From the second on, it hears no peer,
+  // and saves its state.
+  void BeginToStop() { stopping_ = std::max(stopping_, Stopping::kSettling); }
+  void SaveForStop(Instant now);
   // Campaigns at once, without asking around; gives up leading or preparing.
   void Campaign(Instant now);
   void Resign(Instant now);
@@ -161,10 +174,21 @@ class Replica {
   // [C3] A member has another log, and this node has no leader: its state must not be served.
   [[nodiscard]] bool IsCutOffByFork() const { return log_checks_.IsCutOff(view()); }
   [[nodiscard]] StateComparison comparison() const;
-  // [C4] Its state was outvoted in a comparison, so it gives no snapshot and no backup.
+  // [C4] [C5] It neither leads nor answers, and gives no snapshot and no backup.
   [[nodiscard]] bool Differs() const { return view().Differs(); }
+  // That is to outlast a restart.
+  [[nodiscard]] bool IsMarkedAsDiffering() const { return divergence_.is_marked(); }
+  // None unless `node` is this one, or is connected and has told it.
+  [[nodiscard]] std::optional<detail::ProgramId> ProgramOf(NodeId node) const {
+    return node == options_.self ? options_.program : log_checks_.ProgramOf(node);
+  }
   // [M2] The members that upgrades and comparisons wait for: all but absent read replicas.
   [[nodiscard]] Membership AwaitedMembers() const;
+  // [U2] It has learned all that it has voted for. A leader's followers have learned it too.
+  [[nodiscard]] bool IsSettled() const;
+  [[nodiscard]] bool IsSavingForStop() const { return stopping_ == Stopping::kSaving; }
+  // SaveForStop has handed all its work to the node, or cannot save anything.
+  [[nodiscard]] bool HasSavedForStop() const;
   // A peer's snapshot may be about to replace the stored one of this slot.
   [[nodiscard]] bool MayReplaceSnapshot(Slot mark) const { return fetcher_.MayCompleteUpTo(mark); }
   // The cluster has removed this node and needs it no more. It takes no part from then on.
@@ -182,7 +206,7 @@ class Replica {
   [[nodiscard]] const Election& election() const { return election_; }
   [[nodiscard]] const Upgrade& upgrade() const { return upgrade_; }
   [[nodiscard]] const Compaction& compaction() const { return log_.compaction(); }
-  [[nodiscard]] const ReplyChecks& reply_checks() const { return reply_checks_; }
+  [[nodiscard]] const ReplyChecks& reply_checks() const { return divergence_.replies(); }
   [[nodiscard]] const ReplicaOptions& options() const { return options_; }
 
   friend bool operator==(const Replica&, const Replica&) = default;
@@ -195,7 +219,7 @@ class Replica {
         Named("handover", r.handover_) & Named("log", r.log_) &
         Named("forwarded_reads", r.forwarded_reads_) & Named("passed_reads", r.passed_reads_) &
         Named("grants", r.grants_) & Named("reads_by_lease", r.reads_by_lease_) &
-        Named("upgrade", r.upgrade_) & Named("reply_checks", r.reply_checks_) &
+        Named("upgrade", r.upgrade_) & Named("divergence", r.divergence_) &
         Named("doubt", r.doubt_) & Named("recovered_in", r.recovered_in_) &
         Named("machine", r.machine_);
     if (r.options_.levels.core >= kComparingLevel) ar& Named("log_checks", r.log_checks_);
@@ -211,6 +235,8 @@ class Replica {
   }
 
  private:
+  enum class Stopping : std::uint8_t { kNo, kSettling, kSaving };
+
   // A later `now` than that of the last input is for questions that change nothing.
   [[nodiscard]] detail::ReplicaView view(Instant now = Instant::min()) const {
     return {options_,
@@ -241,7 +267,8 @@ class Replica {
   void On(NodeId from, const Accepted& message);
 
   // ---- learning
-  void Learn(Slot slot, const SharedEntry& entry);
+  // False: this node cannot get past the entry without a snapshot [C5].
+  bool Learn(Slot slot, const SharedEntry& entry);
   // A leader's word that everything up to `mark` is chosen [C1].
   void OnMark(const Ballot& ballot, Slot mark, NodeId leader);
   [[nodiscard]] bool IsLongToApply(Slot mark) const;
@@ -319,7 +346,11 @@ class Replica {
   void Install(const SnapshotInfo& snapshot);
   [[nodiscard]] bool MaySaveState() const;
   void On(NodeId from, const ReplyCheck& message);
+  void On(NodeId from, const detail::LogCheck& check);
+  void JudgeState(Slot compared);
+  void FollowDivergence();
   void ProposeComparison();
+  void ProposeKeep();
 
   ReplicaOptions options_;
   Acceptor acceptor_;
@@ -347,10 +378,11 @@ class Replica {
   ReadLeaseGrants grants_;
   std::uint64_t reads_by_lease_ = 0;
   Upgrade upgrade_;
-  ReplyChecks reply_checks_;
+  detail::Divergence divergence_;
   detail::LogChecks log_checks_;
   std::optional<detail::Doubt> doubt_;
   PersistSeq recovered_in_;
+  Stopping stopping_ = Stopping::kNo;
 };
 
 }  // namespace paxos

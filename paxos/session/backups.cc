@@ -15,7 +15,7 @@ constexpr std::size_t kBackupsMax = 16;
 constexpr std::size_t kPartsOfAllMax = 6 * kBackupsMax;
 constexpr const char* kTooMany = "too many backups are being made at once: try again later";
 constexpr const char* kOutvoted =
-    "its state differs from that of a majority: take the backup from another server";
+    "its state differs from that of the cluster: take the backup from another server";
 constexpr Duration kUpgradeTime = std::chrono::seconds{5};
 
 // [U1] See backups.h.
@@ -24,6 +24,7 @@ SnapshotInfo WithoutMembers(SnapshotInfo snapshot) {
   core = std::min(core, kSnapshotLevel);
   snapshot.members = {};
   snapshot.position.digest = 0;
+  snapshot.position.kept_from = {};
   snapshot.position.instance = {};  // [N3] a restored cluster draws its own
   return snapshot;
 }

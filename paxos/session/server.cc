@@ -104,6 +104,8 @@ void SessionServer::Propose(const Asker& asker, ProposalId id, Command command, 
                           node_.replica().HasLongQueue(command.size(), detail::Sender::kBusy) &&
                           requests_.CountUnderWay(asker.connection) > 1;
   if (must_yield) return AnswerNotDone(PendingId(id.value()), RetryReason::kOverloaded);
+  if (IsFounding() && IsLeading()) return deferred_.push_back({id, std::move(command), urgency});
+  CorrectClock();
   node_.Propose(now_, id, std::move(command), urgency);
 }
 
@@ -164,7 +166,8 @@ void SessionServer::OnKeepAlive(Instant now, const Asker& asker, SessionId sessi
 void SessionServer::Read(Instant now, const Asker& asker, Look look) {
   now_ = now;
   if (node_.failed()) return Answer(asker, WhereToAsk(std::nullopt));
-  if (node_.replica().Differs() && !IsLeading()) return AnswerWhereToAsk(asker);  // [C4]
+  if (node_.replica().IsSavingForStop()) return AnswerWhereToAsk(asker);
+  if (node_.replica().Differs()) return AnswerWhereToAsk(asker);  // [C4] [C5]
   const std::optional<PendingId> id =
       requests_.Add(PendingRequest{.asker = asker, .subject = std::move(look), .asked = now});
   if (!id) return Answer(asker, RetryReason::kOverloaded);
@@ -184,10 +187,13 @@ void SessionServer::OnTime(Instant now) {
 
 void SessionServer::Drain(Instant now) {
   now_ = now;
+  FollowTerms();
   ProposeDuties();
   CheckAge();
   node_.Drain(now);
-  if (FinishEarlyReads()) node_.Drain(now);  // they may have proposed something
+  const bool was_founding = IsFounding();
+  if (was_founding) FollowTerms();                           // its first clients wait for each step
+  if (FinishEarlyReads() || was_founding) node_.Drain(now);  // they may have proposed something
   AnswerKeepAlives();
   AnswerHeldBack();
 }
@@ -220,14 +226,17 @@ bool SessionServer::AwaitsOwnEntry() const {
 void SessionServer::FinishRead(PendingId id) {
   const auto request = requests_.Take(id);
   if (!request) return;
-  age_.OnConfirmed(request->asked);  // [R2]
+  if (node_.replica().Differs())
+    return AnswerWhereToAsk(request->asker);  // [C5] it has just learned
+  age_.OnConfirmed(request->asked);           // [R2]
   std::get<Look>(request->subject)(request->asker);
 }
 
 // After a failover all clients ask at once. Most reads go through the node again, which spreads
 // them over slices.
 bool SessionServer::FinishEarlyReads() {
-  if (early_reads_.empty() || AwaitsOwnEntry() || node_.IsMachineLent()) return false;
+  if (early_reads_.empty() || AwaitsOwnEntry() || IsFounding() || node_.IsMachineLent())
+    return false;
   constexpr std::size_t kAtOnceMax = 4;
   std::size_t count = 0;
   for (const PendingId id : std::exchange(early_reads_, {})) {
@@ -250,8 +259,38 @@ void SessionServer::ProposeDuties() {
         node_.IsMachineLent() ? keeper_.NextRenewal(id, now_)
                               : keeper_.NextCommand(id, now_, LeaderLogTime(), sessions());
     if (!command) return;
+    CorrectClock();
     node_.Propose(now_, id, EncodeCommand(*command), Urgency::kDuty);
   }
+}
+
+// [U3]
+void SessionServer::FollowTerms() {
+  if (!terms_ || node_.failed() || node_.IsMachineLent()) return;
+  using enum detail::TermsKeeper::Lead;
+  if (auto agreement = terms_->Follow(now_, sessions_.terms(), applied_,
+                                      IsEstablished() ? kEstablished : kNone)) {
+    CorrectClock();
+    ProposeTerms(*std::move(agreement));
+  }
+  if (deferred_.empty() || IsFounding()) return;
+  CorrectClock();
+  for (Deferred& each : std::exchange(deferred_, {}))
+    node_.Propose(now_, each.id, std::move(each.command), each.urgency);
+}
+
+void SessionServer::ProposeTerms(Command command) {
+  const ProposalId id(requests_.NextId().value());
+  terms_->OnProposed(id, command);
+  node_.Propose(now_, id, std::move(command), Urgency::kDuty);
+}
+
+// The commands of a turn share one look at the clock.
+void SessionServer::CorrectClock() {
+  if (!terms_ || !IsLeading() || clock_checked_ == now_) return;
+  if (node_.replica().learner().position().levels.core < kTermsLevel) return;
+  clock_checked_ = now_;
+  if (auto command = terms_->CorrectClock(*LeaderLogTime())) ProposeTerms(*std::move(command));
 }
 
 // ---- what the node says ---------------------------------------------------------------------
@@ -284,6 +323,8 @@ void SessionServer::OnSnapshotLost(const Status& why) {
 void SessionServer::OnProposal(const Done& outcome, const std::optional<std::string>& reply) {
   if (observer_ != nullptr) observer_->OnProposal(outcome, reply);
   if (keeper_.OnProposal(now_, outcome, reply)) return;
+  if (terms_ && terms_->OnProposal(outcome, node_.IsMachineLent() ? nullptr : &sessions_.terms()))
+    return;
   if (const auto* chosen = std::get_if<ProposalChosen>(&outcome)) {
     OnChosen(PendingId(chosen->id.value()), chosen->index, reply);
   } else if (const auto* never = std::get_if<NeverProposed>(&outcome)) {
@@ -307,12 +348,13 @@ void SessionServer::OnRead(const Done& outcome) {
   const PendingId id(std::get<ReadReady>(outcome).id.value());
   if (requests_.Find(id) == nullptr) return;
   // Also a read that was asked while this node followed: it is answered as a leader's.
-  if (AwaitsOwnEntry()) return early_reads_.push_back(id);
+  if (AwaitsOwnEntry() || IsFounding()) return early_reads_.push_back(id);
   FinishRead(id);
 }
 
 void SessionServer::OnRole() {
   if (observer_ != nullptr) observer_->OnRole();
+  if (terms_) terms_->OnRole();
   if (!IsLeading()) AnswerAllNotLeader();
 }
 
@@ -374,6 +416,7 @@ void SessionServer::AnswerKeepAlives() {
 // What the node still reports of these later finds nobody to answer.
 void SessionServer::AnswerAllNotLeader() {
   keeper_.OnLeadershipLost();
+  deferred_.clear();
   const NotLeader not_leader = WhereToAsk(node_.replica().leader_hint());
   for (const PendingRequest& request : requests_.TakeAll()) Answer(request.asker, not_leader);
 }
@@ -449,7 +492,8 @@ detail::LeaderNews SessionServer::DescribeLeader() const {
 void SessionServer::ReadLocal(Instant now, const Asker& asker, std::optional<Duration> max_age,
                               LocalLook look) {
   now_ = now;
-  if (node_.failed() || node_.replica().IsHealing() || node_.replica().IsCutOffByFork())
+  if (node_.failed() || node_.replica().IsHealing() || node_.replica().IsCutOffByFork() ||
+      node_.replica().Differs())
     return AnswerWhereToAsk(asker);
   const std::optional<Duration> age = age_.At(now);
   // [T1] A new leader's log time may lag by more than the age of its state.
@@ -460,7 +504,7 @@ void SessionServer::ReadLocal(Instant now, const Asker& asker, std::optional<Dur
 // It needs no timer: as long as there is a leader, each of its heartbeats is a turn on every node.
 // A node without one hears its peers each second. It waits until there is somebody to ask.
 void SessionServer::CheckAge() {
-  if (!age_.IsCheckDue(now_) || node_.failed()) return;
+  if (!age_.IsCheckDue(now_) || node_.failed() || node_.replica().IsSavingForStop()) return;
   if (!node_.replica().CanAskForReads(now_)) return;
   const ReadId id(requests_.NextId().value());
   age_.OnCheckAsked(now_, id);

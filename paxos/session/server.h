@@ -37,6 +37,7 @@
 #include "paxos/session/server_options.h"
 #include "paxos/session/state_age.h"
 #include "paxos/session/table.h"
+#include "paxos/session/terms_keeper.h"
 
 namespace paxos {
 
@@ -134,6 +135,11 @@ class SessionServer final : private NodeEvents {
   [[nodiscard]] std::size_t pending() const { return requests_.size(); }
 
   // ---- internal, for a Service and its ApplyScheduler
+  // [U3] Before Start: as a leader it looks after the terms of the log.
+  void KeepTerms(detail::OwnTerms own) { terms_.emplace(node_, std::move(own)); }
+  // Null without KeepTerms.
+  [[nodiscard]] detail::TermsKeeper* terms() { return terms_ ? &*terms_ : nullptr; }
+  [[nodiscard]] const detail::TermsKeeper* terms() const { return terms_ ? &*terms_ : nullptr; }
   // Submits a call as its client has encoded it. `command` must be a SessionCommand with that key.
   void SubmitEncoded(Instant now, const Asker& asker, const CallKey& key, std::string_view command);
   // Until then, a read that cannot be confirmed is told to try again here, and not at the leader.
@@ -156,6 +162,10 @@ class SessionServer final : private NodeEvents {
   void Propose(const Asker& asker, ProposalId id, Command command, Urgency urgency);
   bool Attach(const CallKey& call, const Asker& asker);
   void ProposeDuties();
+  void FollowTerms();
+  void ProposeTerms(Command command);
+  void CorrectClock();
+  [[nodiscard]] bool IsFounding() const { return terms_ && terms_->IsFounding(); }
   void CheckAge();
   [[nodiscard]] bool AwaitsOwnEntry() const;
   void FinishRead(PendingId id);
@@ -193,11 +203,19 @@ class SessionServer final : private NodeEvents {
   detail::PendingRequests requests_;
   StateAge age_;
   Node node_;
+  std::optional<detail::TermsKeeper> terms_;
+  struct Deferred {
+    ProposalId id{};
+    Command command{};
+    Urgency urgency{};
+  };
+  std::vector<Deferred> deferred_;  // while IsFounding
+  Instant clock_checked_ = Instant::min();
   // Told where to ask once this node, which hands over, has heard its successor. If they were told
   // at once, they would find no leader and wait for longer.
   std::vector<Asker> held_back_;
   const std::size_t held_back_max_;
-  std::vector<PendingId> early_reads_;  // confirmed while AwaitsOwnEntry
+  std::vector<PendingId> early_reads_;  // confirmed while AwaitsOwnEntry or IsFounding
   Instant keeps_readers_until_ = Instant::min();
   Instant now_{};
   CommandIndex applied_{};

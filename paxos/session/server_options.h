@@ -13,7 +13,8 @@
 
 namespace paxos {
 
-// The same on every node of a cluster: they decide what commands do.
+// They decide what commands do. A Service takes them from the log, into which the leader puts them
+// once all servers have the same [U3]. Elsewhere, give all nodes the same, for ever.
 struct SessionTableOptions {
   ClockDrift drift{};
 
@@ -48,6 +49,20 @@ struct SessionTableOptions {
 
   // The first option that makes no sense, and why.
   [[nodiscard]] Status Validate() const;
+
+  friend bool operator==(const SessionTableOptions&, const SessionTableOptions&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, SessionTableOptions& o, unsigned /*version*/) {
+    ar& Named("drift_parts", o.drift.parts) & Named("drift_per", o.drift.per) &
+        Named("ttl_min", o.ttl_min) & Named("ttl_max", o.ttl_max) &
+        Named("sessions_max", o.sessions_max) &
+        Named("calls_per_session_max", o.calls_per_session_max) &
+        Named("reply_bytes_per_session_max", o.reply_bytes_per_session_max) &
+        Named("reply_bytes_max", o.reply_bytes_max) &
+        Named("ends_per_tick_max", o.ends_per_tick_max) &
+        Named("weight_per_tick_max", o.weight_per_tick_max) &
+        Named("event_bytes_max", o.event_bytes_max);
+  }
 };
 
 struct SessionKeeperOptions {
@@ -97,6 +112,8 @@ struct SessionServerOptions {
   // For a Service: a leader whose state machine has been in one call, question or commit for so
   // long hands over to a server that keeps up.
   Duration machine_stall_max = std::chrono::seconds{10};
+  // For a Service: for so long a stop waits for the state to be saved [U2]. 0: it saves nothing.
+  Duration stop_time_max = std::chrono::seconds{10};
 
   // The first option that makes no sense, and why.
   [[nodiscard]] Status Validate() const;

@@ -120,7 +120,8 @@ class SessionStateMachine {
   // takes and saves nothing beyond these. Empty shapes say that nothing is known.
   // Equal in programs with equal types, whichever compiler has built them.
   [[nodiscard]] virtual std::string Shapes() const { return {}; }
-  // kForeign: this program would misread what was written in the `agreed` shapes.
+  // kForeign: this program would misread what was written in the `agreed` shapes. It may run on
+  // another thread than the machine's other functions, so it must not read the state.
   [[nodiscard]] virtual Status CheckShapes(std::string_view /*agreed*/) const {
     return Status::Ok();
   }

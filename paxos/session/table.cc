@@ -45,16 +45,22 @@ Status SessionTableOptions::Validate() const {
 }
 
 SessionTable::SessionTable(const SessionTableOptions& options, SessionStateMachine& inner)
-    : options_(options), inner_(inner) {
+    : given_(options), options_(options), inner_(inner) {
   PAXOS_CHECK("OPTIONS", options_.Validate().ok(), options_.Validate());
   if (DiskState* database = inner.disk_state())
     disk_ = std::make_unique<detail::TableOnDisk>(*this, *database);
 }
 
-Applied SessionTable::Apply(const ApplyContext& context, std::string_view command) {
+Applied SessionTable::Apply(const ApplyContext& place, std::string_view command) {
+  const char kind = command.empty() || place.levels.core < kTermsLevel ? '\0' : command.front();
+  if (kind == detail::kTimeOfDayFollows) ReadClock(place, command.substr(1));
+  ApplyContext context = place;
+  if (terms_.clock) context.time_of_day = terms_.clock->At(context.log_time);
   inner_.BeforeCommand(context);
   log_time_ = context.log_time;
-  Applied applied = Execute(context, command);
+  Applied applied = kind == detail::kAgreementFollows   ? Agree(command.substr(1))
+                    : kind == detail::kTimeOfDayFollows ? Applied{"", {}}
+                                                        : Execute(context, command);
   inner_.TakeEvents(emitted_);
   for (EmittedEvent& event : emitted_) {  // [E1]
     event.position.index = context.index;
@@ -114,9 +120,10 @@ Applied SessionTable::On(const ApplyContext& context, const detail::CallView& ca
   }
   Renew(session, context.log_time);
   SeenCall& seen = session.calls.FindOrAdd(call.seq);
-  CallOutcome outcome = inner_.Apply(
-      CallContext{context.index, context.log_time, call.session, call.seq, context.levels, user},
-      call.payload);
+  CallOutcome outcome =
+      inner_.Apply(CallContext{context.index, context.log_time, call.session, call.seq,
+                               context.levels, user, context.time_of_day},
+                   call.payload);
   Applied applied;
   if (outcome.reply.has_value()) {
     AppendAnswered(*outcome.reply, &applied.reply.emplace());
@@ -137,8 +144,9 @@ Applied SessionTable::On(const ApplyContext& context, const CancelCall& cancel) 
     return *std::move(seen);
   }
   Renew(session, context.log_time);
-  const CallContext call{context.index, context.log_time, cancel.session, cancel.seq,
-                         context.levels};
+  const CallContext call{context.index,      context.log_time, cancel.session,
+                         cancel.seq,         context.levels,   {},
+                         context.time_of_day};
   Applied applied;
   applied.reply = EncodeResult(CallCancelled{CancelTarget(call, session, cancel.target, applied)});
   Keep(session, session.calls.FindOrAdd(cancel.seq), *applied.reply);
@@ -182,6 +190,34 @@ Applied SessionTable::On(const ApplyContext& context, const Tick& /*tick*/) {
   if (!due.empty()) AnswerLate(inner_.OnSessionsExpire(context, due), applied);
   AnswerLate(inner_.OnTick(context), applied);
   return applied;
+}
+
+// ---- the terms [U3] -------------------------------------------------------------------------
+
+void SessionTable::ReadClock(const ApplyContext& context, std::string_view time) {
+  const Result<TimeOfDay> read = Decode<TimeOfDay>(time);
+  if (!read) return;
+  const TimeOfDay floor = terms_.clock ? terms_.clock->At(context.log_time) : *read;
+  terms_.clock = {.time = *read, .log_time = context.log_time, .floor = floor};
+}
+
+Applied SessionTable::Agree(std::string_view agreement) {
+  Result<detail::Agreement> next = Decode<detail::Agreement>(agreement);
+  if (!next || !next->sessions.Validate().ok()) return AppliedWith(SessionError::kBadCommand);
+  if (next->shapes != terms_.shapes()) {
+    if (const Status fits = inner_.CheckShapes(next->shapes); !fits.ok())
+      throw detail::ShapesRefused(fits.message());
+    inner_.OnNewShapes(next->shapes);
+  }
+  terms_.agreement = *std::move(next);
+  if (options_ != terms_.agreement->sessions) FollowOptions();
+  return {"", {}};
+}
+
+// The indexes depend on the drift.
+void SessionTable::FollowOptions() {
+  options_ = terms_.agreement ? terms_.agreement->sessions : given_;
+  RebuildIndexes();
 }
 
 // ---- one session ----------------------------------------------------------------------------
@@ -405,8 +441,9 @@ namespace {
 // They begin with a count, and no count is written as these two bytes.
 constexpr std::string_view kVersionFollows{"\x80\x00", 2};
 // Version 1 goes on with the log time, the sessions, and the inner state as a string. Version 2 has
-// a record with log time, sessions and events, and then the inner state up to the end. Machines
-// that neither stream nor emit keep version 1, which their older programs can read [U1].
+// a record with log time, sessions, events and any terms, and then the inner state up to the end.
+// Machines that neither stream nor emit keep version 1 while the log has no terms, so their older
+// programs can read it [U1].
 constexpr std::uint8_t kSnapshotVersion = 1;
 constexpr std::string_view kStreamFollows{"\x80\x00\x02", 3};
 
@@ -431,7 +468,7 @@ std::unique_ptr<FrozenState> SessionTable::Freeze() const {
 std::unique_ptr<StateMachine> SessionTable::MakeEmpty() const {
   std::unique_ptr<SessionStateMachine> inner = inner_.MakeEmpty();
   if (inner == nullptr) return nullptr;
-  auto table = std::make_unique<SessionTable>(options_, *inner);
+  auto table = std::make_unique<SessionTable>(given_, *inner);
   table->owned_ = std::move(inner);
   return table;
 }
@@ -446,12 +483,16 @@ void SessionTable::Swap(StateMachine& other) {
   ttls_.swap(table.ttls_);
   std::swap(reply_bytes_, table.reply_bytes_);
   std::swap(events_, table.events_);
+  std::swap(terms_, table.terms_);
+  std::swap(options_, table.options_);
   changed_.reset();
   inner_.Swap(table.inner_);
+  inner_.UseShapes(terms_.shapes());
 }
 
 bool SessionTable::IsSavedAsStream() const {
-  return inner_.StreamsState() || disk_ != nullptr || events_.newest() != EventPosition{};
+  return inner_.StreamsState() || disk_ != nullptr || events_.newest() != EventPosition{} ||
+         !terms_.empty();
 }
 
 std::string SessionTable::Snapshot() const {
@@ -481,23 +522,31 @@ Status SessionTable::WriteHead(const FrozenState::Sink& sink, std::string_view o
 }
 
 std::string SessionTable::EncodeOwn(LogTime log_time, const Sessions& sessions,
-                                    const detail::KeptEvents& events) {
+                                    const detail::KeptEvents& events, const detail::Terms& terms) {
   std::string bytes = Encode(log_time);
   EncodeTo(sessions, &bytes);
   events.Save(bytes);
+  if (!terms.empty()) EncodeTo(terms, &bytes);  // [U1]
   return bytes;
 }
 
-Result<SessionTable::Own> SessionTable::DecodeOwn(std::string_view bytes) {
+Result<SessionTable::Own> SessionTable::DecodeOwn(std::string_view bytes,
+                                                  const SessionStateMachine& machine) {
   Own own;
   BinaryReader reader(bytes);
   reader.Read(own.log_time);
   reader.Read(own.sessions);
   const char* wrong = own.events.LoadAs<EmittedEvent>(reader);
   if (wrong != nullptr) return Status(ErrorCode::kDamaged, wrong).Annotate("restore sessions");
+  if (reader.ok() && reader.remaining() > 0) reader.Read(own.terms);
   reader.ExpectEnd();
   if (!reader.ok()) return reader.status().Annotate("restore sessions");
   if (Status distinct = CheckNonces(own.sessions); !distinct.ok()) return distinct;
+  if (!own.terms.agreement) return own;
+  if (const Status valid = own.terms.agreement->sessions.Validate(); !valid.ok())
+    return Status(ErrorCode::kDamaged, valid.message()).Annotate("restore sessions");
+  if (own.terms.shapes().empty()) return own;
+  if (Status fits = machine.CheckShapes(own.terms.shapes()); !fits.ok()) return fits;  // [U3]
   return own;
 }
 
@@ -525,15 +574,16 @@ Status SessionTable::RestoreFrom(StateSource& snapshot) {
     detail::FreeInSlices(*whole);
     return restored;
   }
-  Result<Own> own =
-      ReadSnapshot(snapshot, [this](StateSource& rest) { return inner_.RestoreFrom(rest); });
+  Result<Own> own = ReadSnapshot(snapshot, inner_,
+                                 [this](StateSource& rest) { return inner_.RestoreFrom(rest); });
   if (!own) return own.error();
   Adopt(*std::move(own));
   return Status::Ok();
 }
 
 Result<SessionTable::Own> SessionTable::ReadSnapshot(
-    StateSource& snapshot, const std::function<Status(StateSource&)>& restore_inner) {
+    StateSource& snapshot, const SessionStateMachine& machine,
+    const std::function<Status(StateSource&)>& restore_inner) {
   const auto with_inner = [&](Result<Own> own, StateSource& inner) -> Result<Own> {
     if (!own) return own;
     if (Status restored = restore_inner(inner); !restored.ok()) return restored;
@@ -544,7 +594,7 @@ Result<SessionTable::Own> SessionTable::ReadSnapshot(
   if (*head == kStreamFollows) {
     static_cast<void>(snapshot.Read(kStreamFollows.size()));
     const Result<std::string> record = snapshot.ReadRecord();
-    return with_inner(record ? DecodeOwn(*record) : record.error(), snapshot);
+    return with_inner(record ? DecodeOwn(*record, machine) : record.error(), snapshot);
   }
   const Result<std::string> whole = snapshot.ReadRest();
   if (!whole) return whole.error();
@@ -582,7 +632,9 @@ void SessionTable::Adopt(Own own) {
   log_time_ = own.log_time;
   sessions_ = std::move(own.sessions);
   events_ = std::move(own.events);
-  RebuildIndexes();
+  terms_ = std::move(own.terms);
+  inner_.UseShapes(terms_.shapes());
+  FollowOptions();
 }
 
 void SessionTable::RebuildIndexes() {

@@ -10,6 +10,8 @@
 //   Close(session)    -> ends it as expiry would
 //   Tick              -> ends the sessions whose deadline the log's time has passed
 //
+// Two more commands set the terms of the log (terms.h).
+//
 // The answer to a command with (session, seq) depends on what the table knows of this seq:
 //
 //   its final reply is stored               the same reply again
@@ -51,6 +53,7 @@
 #include "paxos/session/seen_calls.h"
 #include "paxos/session/server_options.h"
 #include "paxos/session/state_machine.h"
+#include "paxos/session/terms.h"
 #include "paxos/time.h"
 
 namespace paxos {
@@ -108,6 +111,7 @@ class SessionTable final : public StateMachine {
   [[nodiscard]] std::size_t size() const { return sessions_.size(); }
   // The newest that the machine inside has emitted.
   [[nodiscard]] const detail::KeptEvents& events() const { return events_; }
+  [[nodiscard]] const detail::Terms& terms() const { return terms_; }
 
  private:
   friend class detail::LivingSessions;
@@ -139,6 +143,7 @@ class SessionTable final : public StateMachine {
     LogTime log_time{};
     Sessions sessions{};
     detail::KeptEvents events{};
+    detail::Terms terms{};
   };
 
   Applied Execute(const ApplyContext& context, std::string_view command);
@@ -148,6 +153,11 @@ class SessionTable final : public StateMachine {
   Applied On(const ApplyContext& context, const RenewSessions& renew);
   Applied On(const ApplyContext& context, const CloseSession& close);
   Applied On(const ApplyContext& context, const Tick& tick);
+
+  // ---- the terms
+  void ReadClock(const ApplyContext& context, std::string_view time);
+  Applied Agree(std::string_view agreement);
+  void FollowOptions();
 
   // ---- one session
   [[nodiscard]] Session* Find(SessionId id) const;
@@ -172,18 +182,22 @@ class SessionTable final : public StateMachine {
 
   // ---- saving
   [[nodiscard]] bool IsSavedAsStream() const;
-  [[nodiscard]] std::string EncodeOwn() const { return EncodeOwn(log_time_, sessions_, events_); }
+  [[nodiscard]] std::string EncodeOwn() const {
+    return EncodeOwn(log_time_, sessions_, events_, terms_);
+  }
   static std::string EncodeOwn(LogTime log_time, const Sessions& sessions,
-                               const detail::KeptEvents& events);
-  static Result<Own> DecodeOwn(std::string_view bytes);
+                               const detail::KeptEvents& events, const detail::Terms& terms);
+  // kForeign: `machine` would misread the state that follows.
+  static Result<Own> DecodeOwn(std::string_view bytes, const SessionStateMachine& machine);
   static Status WriteHead(const FrozenState::Sink& sink, std::string_view own);
   // Reads the table's part of a snapshot, and gives the rest to `restore_inner`.
-  static Result<Own> ReadSnapshot(StateSource& snapshot,
+  static Result<Own> ReadSnapshot(StateSource& snapshot, const SessionStateMachine& machine,
                                   const std::function<Status(StateSource&)>& restore_inner);
   static Result<Own> ReadWhole(std::string_view snapshot, std::string_view& inner);
   void Adopt(Own own);
 
-  SessionTableOptions options_;
+  const SessionTableOptions given_;
+  SessionTableOptions options_;  // in force
   Freezer freezer_;
   std::unique_ptr<SessionStateMachine> owned_;  // by a table that MakeEmpty made
   SessionStateMachine& inner_;
@@ -191,6 +205,7 @@ class SessionTable final : public StateMachine {
   LogTime log_time_{};
   Sessions sessions_;
   detail::KeptEvents events_;
+  detail::Terms terms_;
   // ---- derived from sessions_
   std::map<Nonce, SessionId> by_nonce_;
   HashIndex<SessionId, Session*> by_id_;

@@ -40,18 +40,20 @@ class TableOnDisk::Frozen final : public FrozenState {
 
 class TableOnDisk::Loaded final : public LoadedState {
  public:
-  explicit Loaded(std::unique_ptr<LoadedState> inner) : inner_(std::move(inner)) {}
+  Loaded(std::unique_ptr<LoadedState> inner, const SessionStateMachine& machine)
+      : inner_(std::move(inner)), machine_(machine) {}
 
   Status Load(StateSource& snapshot) override {
     Result<SessionTable::Own> own = SessionTable::ReadSnapshot(
-        snapshot, [this](StateSource& rest) { return inner_->Load(rest); });
+        snapshot, machine_, [this](StateSource& rest) { return inner_->Load(rest); });
     if (!own) return own.error();
     own_ = *std::move(own);
     return Status::Ok();
   }
 
   Status Commit(std::string_view note) override {
-    std::string table = SessionTable::EncodeOwn(own_.log_time, own_.sessions, own_.events);
+    std::string table =
+        SessionTable::EncodeOwn(own_.log_time, own_.sessions, own_.events, own_.terms);
     return inner_->Commit(EncodeNote(note, std::move(table)));
   }
 
@@ -63,6 +65,7 @@ class TableOnDisk::Loaded final : public LoadedState {
 
  private:
   const std::unique_ptr<LoadedState> inner_;
+  const SessionStateMachine& machine_;
   SessionTable::Own own_;
 };
 
@@ -76,7 +79,7 @@ Result<std::string> TableOnDisk::ReadNote() {
                   "keep it as a blob. If you do, the database is damaged: replace this server");
   }
   if (read->table.empty()) return std::string(kNoteBetweenCheckpoints);  // Commit has not run
-  Result<SessionTable::Own> own = SessionTable::DecodeOwn(read->table);
+  Result<SessionTable::Own> own = SessionTable::DecodeOwn(read->table, table_.inner_);
   if (!own) return own.error();
   table_.Adopt(*std::move(own));
   return std::move(read->note);
@@ -97,7 +100,7 @@ std::unique_ptr<FrozenState> TableOnDisk::FreezeCommitted() {
 }
 
 std::unique_ptr<LoadedState> TableOnDisk::PrepareLoad() {
-  return std::make_unique<Loaded>(inner_.PrepareLoad());
+  return std::make_unique<Loaded>(inner_.PrepareLoad(), table_.inner_);
 }
 
 Status TableOnDisk::SwitchTo(LoadedState& loaded) {

@@ -19,6 +19,8 @@ class Checkpoints {
   // The machine gets this entry, also in a replay.
   void OnDelivered(const Entry& entry);
   void MakeDue() { commands_ = commands_max_; }
+  // The machine has applied commands since its last commit.
+  [[nodiscard]] bool HasNews() const { return commands_ > 0; }
   [[nodiscard]] bool IsDue() const { return commands_ >= commands_max_ || bytes_ >= bytes_max_; }
 
   // The machine commits after `at`, the slot that was delivered last. Once in an output.

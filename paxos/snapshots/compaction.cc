@@ -1,6 +1,7 @@
 #include "paxos/snapshots/compaction.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "paxos/random.h"
 
@@ -39,6 +40,7 @@ Compaction::Compaction(const ReplicaOptions& options, const DurableState& durabl
       milestones_{Milestone{durable.chosen_prefix, log_bytes}} {
   due_at_ = FirstShare(options, Interval());
   if (is_on_disk_) since_mark_ = log_bytes;  // at most; the replay covers only the last of them
+  uncut_bytes_ = log_bytes - std::min(log_bytes, 2 * covered_bytes_);
 }
 
 // A large state must not keep the log from being cut before it is full. Hollow snapshots cost
@@ -53,7 +55,8 @@ std::uint64_t Compaction::Patience() const {
 }
 
 void Compaction::OnDelivered(Slot slot, std::size_t bytes) {
-  since_mark_ += bytes;
+  // Otherwise a node that is often restarted would never cut its log.
+  since_mark_ = std::max(since_mark_, std::exchange(uncut_bytes_, 0)) + bytes;
   delivered_bytes_ += bytes;
   const std::uint64_t last = milestones_.empty() ? 0 : milestones_.back().delivered_bytes;
   if (delivered_bytes_ - last >= std::max<std::uint64_t>(1, covered_bytes_ / kMilestones))
@@ -112,6 +115,7 @@ std::uint64_t Compaction::OnSaved(const SnapshotInfo& snapshot) {
   newest_ = snapshot;
   is_newest_damaged_ = false;
   since_mark_ -= taken_->since_mark;
+  uncut_bytes_ = 0;
   due_at_ = Interval();
   const std::uint64_t before = forgotten_bytes_;
   if (CutsDamage(snapshot.mark)) {
@@ -119,7 +123,7 @@ std::uint64_t Compaction::OnSaved(const SnapshotInfo& snapshot) {
     forgotten_bytes_ = taken_->delivered_bytes;
     std::erase_if(milestones_, [&](const Milestone& each) { return each.slot <= forgotten_; });
   }
-  while (!milestones_.empty()) {
+  while (!milestones_.empty() && !keeps_log_) {
     const Milestone& first = milestones_.front();
     if (first.delivered_bytes > taken_->delivered_bytes) break;
     const bool is_close = first.delivered_bytes + covered_bytes_ > taken_->delivered_bytes;
@@ -137,7 +141,7 @@ void Compaction::OnInstalled(const SnapshotInfo& snapshot) {
   newest_ = snapshot;
   is_newest_damaged_ = false;
   forgotten_ = snapshot.mark;
-  since_mark_ = 0;
+  since_mark_ = uncut_bytes_ = 0;
   due_at_ = Interval();
   taken_.reset();
   milestones_.clear();

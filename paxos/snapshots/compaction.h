@@ -66,6 +66,9 @@ class Compaction {
   // Somebody wants a snapshot as soon as there is anything new. One that is being saved counts as
   // the answer: whoever needs a later one asks again after it.
   void Ask() { is_asked_for_ = !taken_; }
+  // [U2] The node is about to stop. Snapshots cut no log from here on: if the program's Snapshot
+  // leaves something out, only the log can bring that back.
+  void KeepLog() { keeps_log_ = true; }
   // The last one could not be saved, and it is too early for the next try.
   [[nodiscard]] bool IsPausing(Instant now) const { return now < next_try_; }
 
@@ -74,6 +77,7 @@ class Compaction {
     taken_ = Taken{mark, delivered_bytes_, since_mark_};
     is_asked_for_ = false;
   }
+  [[nodiscard]] bool IsTaking() const { return taken_.has_value(); }
   [[nodiscard]] bool IsTaking(Slot mark) const { return taken_ && taken_->mark == mark; }
 
   // ---- for a machine on disk [K1]
@@ -110,7 +114,9 @@ class Compaction {
         Named("due_at", c.due_at_) & Named("taken", c.taken_) & Named("milestones", c.milestones_) &
         Named("pulled_until", c.pulled_until_) & Named("log_needed_until", c.log_needed_until_) &
         Named("next_try", c.next_try_) & Named("is_asked_for", c.is_asked_for_) &
-        Named("is_newest_damaged", c.is_newest_damaged_) & Named("damaged_up_to", c.damaged_up_to_);
+        Named("is_newest_damaged", c.is_newest_damaged_) &
+        Named("damaged_up_to", c.damaged_up_to_) & Named("keeps_log", c.keeps_log_) &
+        Named("uncut_bytes", c.uncut_bytes_);
     if (c.is_on_disk_) ar& Named("checkpoint", c.checkpoint_);
   }
 
@@ -167,6 +173,8 @@ class Compaction {
   bool is_asked_for_ = false;
   bool is_newest_damaged_ = false;
   Slot damaged_up_to_;
+  bool keeps_log_ = false;
+  std::uint64_t uncut_bytes_ = 0;  // that the snapshots of earlier stops have left in the log
 };
 
 }  // namespace paxos

@@ -47,6 +47,24 @@ void StoredLog::TakeSnapshotIfDue(const ReplicaView& view, Outbox& outbox) {
   outbox.snapshots().take = view.BehindDelivered();
 }
 
+void StoredLog::SaveForStop(const ReplicaView& view, Outbox& outbox) {
+  compaction_.KeepLog();
+  if (!HasUnsavedCommands(view)) return;
+  if (checkpoints_) {
+    if (!HasStepAhead(view, outbox)) checkpoints_->Begin(outbox, view.BehindDelivered());
+  } else if (!compaction_.IsTaking()) {
+    compaction_.OnTaken(view.learner.delivered());
+    outbox.snapshots().take = view.BehindDelivered();
+  }
+}
+
+bool StoredLog::HasUnsavedCommands(const ReplicaView& view) const {
+  if (view.learner.IsHealing()) return false;
+  if (checkpoints_) return checkpoints_->HasNews();
+  return view.level() >= kSnapshotLevel && !compaction_.IsPausing(view.now) &&
+         compaction_.newest().position.last_index < view.learner.position().last_index;
+}
+
 // [H1] The newest snapshot covers the whole log, so no other is needed to forget the damage.
 std::uint64_t StoredLog::CutDamageIfCovered(const ReplicaView& view, Outbox& outbox) {
   if (!compaction_.CoversDamage(view.prefix()) || view.learner.IsHealing()) return 0;

@@ -21,7 +21,11 @@ class StoredLog {
   void OnDelivered(Slot slot, const Entry& entry);
 
   void TakeSnapshotIfDue(const ReplicaView& view, Outbox& outbox);
-  // Before that. Returns how many bytes of entries go.
+  // [U2] In its place, once the node is about to stop: saves what a start would have to replay.
+  void SaveForStop(const ReplicaView& view, Outbox& outbox);
+  // Whether that has more to do, and can do it.
+  [[nodiscard]] bool HasUnsavedCommands(const ReplicaView& view) const;
+  // Before either. Returns how many bytes of entries go.
   std::uint64_t CutDamageIfCovered(const ReplicaView& view, Outbox& outbox);
   // A snapshot at or below the prefix is on the disk. Returns how many bytes of entries go, if the
   // log is cut behind this snapshot.

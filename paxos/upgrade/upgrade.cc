@@ -19,6 +19,7 @@ void Upgrade::Note(const Entry& entry) {
   // It may have missed the raise, and accepted only what came behind it.
   if (const auto members = ConfigurationOf(entry)) Require({.core = detail::LevelFor(*members)});
   if (detail::IsComparison(entry)) Require({.core = kComparingLevel});
+  if (detail::IsKeep(entry)) Require({.core = kTermsLevel});
 }
 
 bool Upgrade::MayTakeIn(const Message& message) const {
@@ -54,6 +55,7 @@ std::optional<Levels> Upgrade::Next(const Membership& members, const Levels& in_
   Levels common = own_;
   for (const NodeId member : members.voters()) common = Lower(common, LevelsOf(member));
   if (detail::AnnouncesReadLeases(common.core)) --common.core;
+  common.machine = std::min(common.machine, machine_level_max_);  // [U3]
   common = Higher(common, in_force);
   const bool was_proposed = raised_in_ == ballot && raised_.Cover(common);
   if (common == in_force || was_proposed) return std::nullopt;

@@ -62,12 +62,14 @@ class Upgrade {
   [[nodiscard]] std::optional<Levels> Next(const Membership& members, const Levels& in_force,
                                            const Ballot& ballot) const;
   void OnRaised(const Levels& to, const Ballot& ballot);
+  // [U3] Next goes no higher.
+  void LimitMachineLevel(std::uint32_t level) { machine_level_max_ = level; }
 
   friend bool operator==(const Upgrade&, const Upgrade&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, Upgrade& u, unsigned /*version*/) {
     ar& Named("peers", u.peers_) & Named("required", u.required_) & Named("raised", u.raised_) &
-        Named("raised_in", u.raised_in_);
+        Named("raised_in", u.raised_in_) & Named("machine_level_max", u.machine_level_max_);
   }
 
  private:
@@ -78,6 +80,7 @@ class Upgrade {
   Levels required_{};
   Levels raised_{};     // what was proposed last,
   Ballot raised_in_{};  // and in which ballot
+  std::uint32_t machine_level_max_ = UINT32_MAX;
 };
 
 }  // namespace paxos

@@ -43,8 +43,8 @@ void GlobalLog::Grow() {
                 had_id ? passed.instance == positions_.back().instance
                        : !passed.instance.HasId() || passed.instance.slot == prefix_,
                 prefix_, passed);
-    positions_.push_back(
-        {last_first_ballot_, log_time_, last_index(), levels_, passed.digest, passed.instance});
+    positions_.push_back({last_first_ballot_, log_time_, last_index(), levels_, passed.digest,
+                          passed.instance, passed.kept_from});
   }
 }
 
@@ -64,6 +64,7 @@ void GlobalLog::Append(Slot slot, const Choices::Chosen& chosen) {
     return;
   }
   if (ConfigurationOf(entry) || paxos::detail::IsComparison(entry)) return;  // [M1] [C4] nor these
+  if (paxos::detail::IsKeep(entry)) return;                                  // [C5]
   for (std::size_t position = 0; position < entry.commands.size(); ++position) {
     commands_.push_back(Numbered{slot, log_time_, chosen.entry, position, levels_});
     if (listener_) listener_(last_index(), commands_.back());

@@ -128,7 +128,7 @@ void RunRequests(std::string_view bytes) {
     const auto request = Reread<SessionRequest>(input.Take(input.Byte()));
     if (!request) continue;
     const auto* question = std::get_if<Question>(&request->body);
-    const auto inquiry = Reread<AnyInquiry>(question != nullptr ? question->payload : "");
+    const auto inquiry = Reread<Inquiry>(question != nullptr ? question->payload : "");
     if (question != nullptr) Reread<detail::HostRequest>(question->payload);
     if (!inquiry || !std::holds_alternative<MemberChange>(*inquiry)) requests.push_back(*request);
   }
@@ -217,7 +217,7 @@ Seeds Requests() {
   const paxos::detail::Ties ties{{kOwnSession, Nonce{1, 2}},
                                  {SessionId(2), std::nullopt, InstanceId(3)}};
   Seeds seeds{life, of(Question{Encode(ties)}, kTieRequest) + life, of(OpenSession{{1, 2}, kTtl})};
-  for (const AnyInquiry& inquiry : std::vector<AnyInquiry>{
+  for (const Inquiry& inquiry : std::vector<Inquiry>{
            Question{"what"}, StatusInquiry{}, MembersInquiry{}, MemberChange{AddMember{}},
            HandOverInquiry{NodeId(2)}, LocalInquiry{"what", kTtl},
            ReadEmitted{.name = "a", .wait = kTtl}, OutlineInquiry{}, detail::VerdictInquiry{}})

@@ -45,23 +45,10 @@ TEST_F(HealthTest, C4_TheLastSourceSaysHowToLiftItsMark) {
   EXPECT_FALSE(Tells("replace this server"));
 }
 
-TEST_F(HealthTest, C4_AMarkedLeaderGoesOnServing) {
-  ReplicaOptions alone = options_;
-  alone.membership = Membership(std::vector{n2});
-  replica_.emplace(alone, DurableState{}, now_);
-  Campaign();
-  const Followers followers(alone);
-  condition_.followers = &followers;
-  condition_.differs = true;
-  EXPECT_EQ(Diagnosed().verdict.state, kDiffering);
-  EXPECT_TRUE(Diagnosed().verdict.is_ready);
-  EXPECT_EQ(Diagnosed().health.no_progress, "");
-}
-
 TEST_F(HealthTest, ASecondTroubleIsToldToo) {
   condition_.differs = condition_.is_in_doubt = true;
   condition_.doubt_awaits = {n3};
-  EXPECT_TRUE(Tells("in_doubt: ") && Tells("these: node 3") && Tells("its state differed"));
+  EXPECT_TRUE(Tells("in_doubt: ") && Tells("these: node 3") && Tells("its state differ"));
 }
 
 TEST_F(HealthTest, AServerThatFetchesIsNotReadyAndOneThatHealsFromMemoryIs) {

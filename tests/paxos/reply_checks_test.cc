@@ -28,29 +28,65 @@ TEST(ReplyChecks, ComparesNowAndThen) {
 
 TEST(ReplyChecks, AMajorityThatAgreesIsRight) {
   ReplyChecks checks = ChecksOf(n1);
-  checks.OnCheck(n1, {I(10), 7});
-  checks.OnCheck(n2, {I(10), 8});
+  checks.OnCheck(n1, {I(10), 7}, {});
+  checks.OnCheck(n2, {I(10), 8}, {});
   EXPECT_EQ(checks.WhereAstray(kThree), std::nullopt);
-  checks.OnCheck(n3, {I(10), 8});
+  checks.OnCheck(n3, {I(10), 8}, {});
   EXPECT_EQ(checks.WhereAstray(kThree), I(10));
 }
 
 TEST(ReplyChecks, AnotherNodesErrorIsNotOurs) {
   ReplyChecks checks = ChecksOf(n1);
-  checks.OnCheck(n1, {I(10), 7});
-  checks.OnCheck(n2, {I(10), 8});
-  checks.OnCheck(n3, {I(10), 7});
+  checks.OnCheck(n1, {I(10), 7}, {});
+  checks.OnCheck(n2, {I(10), 8}, {});
+  checks.OnCheck(n3, {I(10), 7}, {});
   EXPECT_EQ(checks.WhereAstray(kThree), std::nullopt);
 }
 
 TEST(ReplyChecks, ANodeThatLagsIsComparedLater) {
   ReplyChecks checks = ChecksOf(n1);
   for (const NodeId peer : {n2, n3})
-    for (std::uint64_t index = 10; index <= 50; index += 10) checks.OnCheck(peer, {I(index), 7});
+    for (std::uint64_t index = 10; index <= 50; index += 10)
+      checks.OnCheck(peer, {I(index), 7}, {});
   EXPECT_EQ(checks.WhereAstray(kThree), std::nullopt);
-  checks.OnCheck(n1, {I(10), 7});
-  checks.OnCheck(n1, {I(20), 9});
+  checks.OnCheck(n1, {I(10), 7}, {});
+  checks.OnCheck(n1, {I(20), 9}, {});
   EXPECT_EQ(checks.WhereAstray(kThree), I(20));
+}
+
+using enum ReplyChecks::Finding;
+constexpr ReplyChecks::Origin kLeader{.leads = true};
+constexpr ReplyChecks::Origin kOtherProgram{.has_own_program = false};
+
+TEST(ReplyChecks, C5_WithoutAMajorityTheLeadersRepliesCount) {
+  ReplyChecks checks = ChecksOf(n1);
+  checks.OnCheck(n1, {I(10), 7}, {});
+  checks.OnCheck(n2, {I(10), 8}, kLeader);
+  EXPECT_EQ(checks.Judge(kThree), kDisputed);
+  checks.OnCheck(n3, {I(10), 9}, {});
+  EXPECT_EQ(checks.Judge(kThree), kWrong);
+  EXPECT_EQ(checks.WhereAstray(kThree), std::nullopt);
+}
+
+TEST(ReplyChecks, C5_AMajorityOfTheLeadersProgramEndsADispute) {
+  ReplyChecks checks = ChecksOf(n1);
+  checks.OnCheck(n1, {I(10), 7}, {});
+  checks.OnCheck(n2, {I(10), 8}, kLeader);
+  checks.OnCheck(n3, {I(10), 7}, {});
+  EXPECT_EQ(checks.Judge(kThree), kRight);
+}
+
+TEST(ReplyChecks, C5_FollowersOfAnotherProgramGiveWayAndDoNotOutvoteTheLeader) {
+  ReplyChecks leader = ChecksOf(n1);
+  leader.OnCheck(n1, {I(10), 7}, kLeader);
+  for (const NodeId peer : {n2, n3}) leader.OnCheck(peer, {I(10), 8}, kOtherProgram);
+  EXPECT_EQ(leader.WhereAstray(kThree), std::nullopt);
+  EXPECT_EQ(leader.Judge(kThree), kRight);
+
+  ReplyChecks follower = ChecksOf(n2);
+  for (const NodeId node : {n2, n3}) follower.OnCheck(node, {I(10), 8}, {});
+  follower.OnCheck(n1, {I(10), 7}, {.leads = true, .has_own_program = false});
+  EXPECT_EQ(follower.Judge(kThree), kWrong);
 }
 
 TEST(ReplyDigest, TellsToWhomALateReplyWent) {

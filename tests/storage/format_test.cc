@@ -110,7 +110,7 @@ TEST(FormatTest, AnIdentityWithAReadLeaseSaysFormat4AndWhatItIsOtherwise) {
   EXPECT_EQ(ParseIdentity(ToFileText(identity)).error().code(), ErrorCode::kDamaged);
   identity = {ClusterId{1}, NodeId{2}, "a", GenesisDigest{7}, 3, std::chrono::hours{1}};
   EXPECT_EQ(ParseIdentity(ToFileText(identity)).error().code(), ErrorCode::kDamaged);
-  identity = {ClusterId{1}, NodeId{2}, "a", GenesisDigest{7}, kInstanceFormat + 1};
+  identity = {ClusterId{1}, NodeId{2}, "a", GenesisDigest{7}, kTermsFormat + 1};
   EXPECT_EQ(ParseIdentity(ToFileText(identity)).error().code(), ErrorCode::kForeign);
 }
 

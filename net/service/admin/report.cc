@@ -82,6 +82,7 @@ Instant OperatorReport::OnTurn(Instant now) {
   if (replica().is_removed()) return kNever;
   TellOfFillingLog();
   TellMembers();
+  if (sessions_.terms() != nullptr) TellTerms(*sessions_.terms());
   return replica().options().has_joined && !has_voted_ ? TellCatchingUp(now) : kNever;
 }
 
@@ -174,6 +175,19 @@ void OperatorReport::TellMembers() {
     if (members.Find(member.node) == nullptr)
       log_(Severity::kInfo, TitleOf(member) + " is removed");
   }
+}
+
+// [U3]
+void OperatorReport::TellTerms(const paxos::detail::TermsKeeper& terms) {
+  const std::pair level(replica().learner().position().levels.machine, terms.holds_level());
+  if (const auto told = std::exchange(told_level_, level);
+      told != level && (replica().options().levels.machine > 1 || told.second || level.second))
+    log_(Severity::kInfo, DescribeLevel(status_()));
+  if (std::exchange(told_other_options_, terms.has_other_options()) == terms.has_other_options())
+    return;
+  log_(Severity::kInfo, terms.has_other_options()
+                            ? "this server's tuning.sessions take effect once all servers have them"
+                            : "this server's tuning.sessions are in force");
 }
 
 Instant OperatorReport::TellCatchingUp(Instant now) {

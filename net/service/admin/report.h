@@ -37,6 +37,7 @@ class OperatorReport final : private net::TurnHandler {
   void TellOfDoubt();
   void TellOfFillingLog();
   void TellMembers();
+  void TellTerms(const paxos::detail::TermsKeeper& terms);
   Instant TellCatchingUp(Instant now);
   void TellTrouble();
   void TellSlowTurn(const net::SlowTurn& turn);
@@ -55,6 +56,8 @@ class OperatorReport final : private net::TurnHandler {
   bool told_doubt_ = false;
   bool was_snapshot_damaged_ = false;
   std::optional<Configuration> told_members_;
+  std::pair<std::uint32_t, bool> told_level_{0, false};  // and whether it is held
+  bool told_other_options_ = false;
 
   bool has_voted_ = false;
   std::string progress_;  // the last line about catching up

@@ -127,9 +127,9 @@ void Caller::PassQuestionsTo(Caller& reader) {
   }
 }
 
-CallId Caller::Ask(const ReadEmitted& read, std::optional<Duration> limit,
-                   Callback<std::string> on_end) {
-  const CallId id = Send(net::Now(), Encode(AnyInquiry{read}), Kind::kQuestion,
+CallId Caller::AskForEvents(const ReadEmitted& read, std::optional<Duration> limit,
+                            Callback<std::string> on_end) {
+  const CallId id = Send(net::Now(), Encode(Inquiry{read}), Kind::kQuestion,
                          limit.value_or(options_.timeout), std::move(on_end));
   SetShapes(id, shapes_of_program_);
   return id;
@@ -140,12 +140,12 @@ void Caller::SetShapes(CallId call, const std::string* shapes) {
 }
 
 CallId Caller::AskForVerdict(Callback<std::string> on_end) {
-  return Send(net::Now(), Encode(AnyInquiry{detail::VerdictInquiry{}}), KindOf(StatusInquiry{}),
+  return Send(net::Now(), Encode(Inquiry{detail::VerdictInquiry{}}), KindOf(StatusInquiry{}),
               options_.timeout, std::move(on_end));
 }
 
 CallId Caller::AskForOutline(Callback<std::string> on_end) {
-  return Send(net::Now(), Encode(AnyInquiry{OutlineInquiry{}}), Kind::kQuestion, options_.timeout,
+  return Send(net::Now(), Encode(Inquiry{OutlineInquiry{}}), Kind::kQuestion, options_.timeout,
               std::move(on_end));
 }
 
@@ -193,7 +193,9 @@ void Caller::Ask(const Inquiry& inquiry, Callback<std::string> on_end, Duration 
 
 Caller::Kind Caller::KindOf(const Inquiry& inquiry) {
   const bool is_change = std::holds_alternative<MemberChange>(inquiry) ||
-                         std::holds_alternative<HandOverInquiry>(inquiry);
+                         std::holds_alternative<HandOverInquiry>(inquiry) ||
+                         std::holds_alternative<detail::HoldInquiry>(inquiry) ||
+                         std::holds_alternative<detail::KeepInquiry>(inquiry);
   return is_change ? Kind::kChange : Kind::kQuestion;
 }
 

@@ -36,7 +36,8 @@ class Caller final : private net::TurnHandler {
   // These can be cancelled, and end by `limit` as client.h says. 0: `on_end` has been called.
   CallId Call(std::string call, Duration limit, Callback<std::string> on_end);
   CallId Ask(const Inquiry& inquiry, Duration limit, Callback<std::string> on_end);
-  CallId Ask(const ReadEmitted& read, std::optional<Duration> limit, Callback<std::string> on_end);
+  CallId AskForEvents(const ReadEmitted& read, std::optional<Duration> limit,
+                      Callback<std::string> on_end);
   // For the calls and questions of a batch, which share one reading of the clocks. A call without a
   // `limit` is not withdrawn.
   CallId CallAt(Instant now, std::string&& call, std::optional<Duration> limit,

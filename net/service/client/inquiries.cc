@@ -1,6 +1,7 @@
 #include "net/service/client/inquiries.h"
 
 #include <optional>
+#include <thread>
 #include <utility>
 
 #include "net/node_loop.h"
@@ -163,6 +164,33 @@ void detail::CompareOutline(Caller& caller, std::uint32_t own, Callback<Outline>
 Result<detail::Outline> detail::FetchOutline(const ClientOptions& options, std::uint32_t own) {
   return AskAndWait<Result<Outline>>(
       options, [own](Caller& caller, auto on_end) { CompareOutline(caller, own, on_end); });
+}
+
+Result<std::string> detail::FetchShapes(const ClientOptions& options) {
+  const auto shapes = AskAndWait<Result<std::string>>(
+      options, [](Caller& caller, auto on_end) { caller.Ask(Inquiry{ShapesInquiry{}}, on_end); });
+  return !shapes && shapes.error().reason() == ErrorReason::kOldServers ? std::string() : shapes;
+}
+
+Result<std::string> detail::AwaitGoal(const ClientOptions& options, const Inquiry& goal) {
+  std::string step;
+  Instant deadline = net::Now() + options.timeout;
+  for (;; std::this_thread::sleep_for(5 * kBetweenAsking)) {
+    const Result<ChangeAnswer> answer =
+        AskAndWait<Result<ChangeAnswer>>(options, [&](Caller& caller, auto on_end) {
+          if (std::holds_alternative<KeepInquiry>(goal)) caller.KeepToGivenServers();
+          caller.Ask(goal, [on_end](const auto& bytes) { on_end(Decoded<ChangeAnswer>(bytes)); });
+        });
+    if (!answer && answer.error().reason() == ErrorReason::kOldServers)
+      return Status(ErrorCode::kForeign, "this takes release 0.7 or later on all servers");
+    if (!answer) return answer.error();
+    if (answer->state == ChangeState::kDone) return answer->text;
+    if (answer->state == ChangeState::kRefused)
+      return Status(ErrorCode::kConflict, answer->text).WithReason(ReasonOf(*answer));
+    if (std::exchange(step, answer->text) != answer->text) deadline = net::Now() + options.timeout;
+    if (net::Now() >= deadline)
+      return Status(ErrorCode::kUnavailable, step + ". That may go on by itself");
+  }
 }
 
 }  // namespace paxos::service

@@ -35,6 +35,10 @@ Status CauseWrites(const ClientOptions& options);
 // kForeign if the server has another first state than `own`. A server of 0.3 gives an empty one.
 void CompareOutline(Caller& caller, std::uint32_t own, Callback<Outline> on_end);
 Result<Outline> FetchOutline(const ClientOptions& options, std::uint32_t own);
+// [U3] Those that are agreed in the log; empty if there are none.
+Result<std::string> FetchShapes(const ClientOptions& options);
+// Achieve, on this thread. It gives up once the cluster has made no step for `options.timeout`.
+Result<std::string> AwaitGoal(const ClientOptions& options, const Inquiry& goal);
 }  // namespace detail
 
 }  // namespace paxos::service

@@ -154,9 +154,15 @@ Result<Setup> detail::PrepareToJoinWith(const ServiceOptions& options, const Joi
   const bool can_compare = own != 0 || machine.CanRead(1, {}).has_value();
   if (!can_compare || ReadSetupEvenIfNearlyMade(options.directory))
     return PrepareJoiner(options, joining, level);
-  const auto outline = FetchOutline(
-      {.servers = joining.servers, .tls = options.tls, .cluster = joining.cluster}, own);
+  const ClientOptions asking{
+      .servers = joining.servers, .tls = options.tls, .cluster = joining.cluster};
+  const auto outline = FetchOutline(asking, own);
   if (!outline) return outline.error().Annotate("asking the cluster for its history");
+  const Result<std::string> shapes = FetchShapes(asking);
+  if (!shapes) return shapes.error().Annotate("asking the cluster for its types");
+  if (!shapes->empty()) {
+    if (Status fits = machine.CheckShapes(*shapes); !fits.ok()) return fits;  // [U3]
+  }
   return PrepareJoiner(options, joining, level, &*outline);
 }
 

@@ -41,6 +41,17 @@ SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup
   return sessions;
 }
 
+// Only of a machine with shapes does the library know whether its states can be compared.
+paxos::detail::OwnTerms OwnTermsOf(const ServiceOptions& options, const ServiceMachine& machine) {
+  const std::string shapes = machine.Shapes();
+  return {.sessions = options.tuning.sessions,
+          .shapes = shapes,
+          .compares_states = !shapes.empty() && machine.HasEqualSnapshots(),
+          .clock = [] {
+            return std::chrono::floor<TimeOfDay::duration>(std::chrono::system_clock::now());
+          }};
+}
+
 ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
                             std::shared_ptr<net::Tls> tls,
                             const std::function<void(const Status&)>& on_end) {

@@ -14,6 +14,7 @@ namespace paxos::service::detail {
 
 SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup& setup,
                                       const ServiceMachine& machine);
+paxos::detail::OwnTerms OwnTermsOf(const ServiceOptions& options, const ServiceMachine& machine);
 ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
                             std::shared_ptr<net::Tls> tls,
                             const std::function<void(const Status&)>& on_end);

@@ -14,6 +14,7 @@ namespace paxos::service::detail {
 namespace {
 
 constexpr const char* kHistoryFile = "history";
+constexpr const char* kReplayFile = "replay";
 constexpr const char* kLookForChangedCalls =
     "Look for a changed call without a higher BOOST_CLASS_VERSION, a reordered variant, or a "
     "changed kLevel";
@@ -38,6 +39,7 @@ History::History(std::string directory, Log log, storage::Worker* writer)
   const Result<std::string> sealed = ReadNewestHistory(directory_);
   Result<Kept> kept = sealed ? storage::Unseal<Kept>(kHistoryFile, *sealed) : sealed.error();
   if (sealed && !kept) {
+    if (auto older = storage::Unseal<KeptWithoutDigest>(kHistoryFile, *sealed)) kept = Kept(*older);
     if (auto older = storage::Unseal<KeptUpToGaps>(kHistoryFile, *sealed)) kept = Kept(*older);
     if (auto older = storage::Unseal<KeptWithoutGaps>(kHistoryFile, *sealed)) kept = Kept(*older);
   }
@@ -49,6 +51,38 @@ History::History(std::string directory, Log log, storage::Worker* writer)
              kept.error().message());
   }
   seen_ = kept_.last;
+  accepts_changes_ = storage::Exists(directory_ + "/" + kReplayFile).value_or(false);
+  if (accepts_changes_) ForgetRepliesAfter(CommandIndex{});
+}
+
+void History::ForgetRepliesAfter(CommandIndex index) {
+  std::erase_if(kept_.replies, [index](const auto& each) { return each.first > index; });
+  if (kept_.digest.first > index) kept_.digest = {};
+}
+
+Status History::EndAcceptance() {
+  if (!accepts_changes_) return Status::Ok();
+  log_(Severity::kWarning,
+       "the file `replay` has made this start accept other replies than before, and is removed");
+  Save();
+  storage::FileSystem& files = storage::FileSystem::Posix();
+  const Status removed = files.Remove(directory_ + "/" + kReplayFile);
+  return removed.ok() ? files.SyncDirectory(directory_) : removed;
+}
+
+Status History::OtherDigest() const {
+  return OtherReply("a call up to command " + ShortText(kept_.digest.first));
+}
+
+Status History::OtherReply(const std::string& which) const {
+  return {ErrorCode::kForeign,
+          which +
+              " of the log gets another reply than before, so this program would change what "
+              "clients were told. If it is a new version, start the former one, and stop that "
+              "cleanly: then nothing is left to replay. Otherwise look for an Apply that is not "
+              "deterministic, or a field that the snapshot leaves out. To go on with the new "
+              "replies, create the empty file " +
+              directory_ + "/" + kReplayFile};
 }
 
 Status History::CannotRead(CommandIndex index) const {
@@ -123,18 +157,15 @@ Status History::OnCall(const ServiceMachine& machine, const CallContext& context
   const bool was_unreadable = std::ranges::binary_search(kept_.unreadable, index);
   if (is_unreadable && !was_unreadable) return CannotRead(index);
   const auto then = std::ranges::lower_bound(kept_.replies, std::pair(index, 0U));
+  if (accepts_changes_ && then == kept_.replies.end()) {
+    if (!is_unreadable) std::erase(kept_.unreadable, index);
+    KeepReply(index, reply);
+    return Status::Ok();
+  }
   const bool differs =
       was_unreadable != is_unreadable ||
       (then != kept_.replies.end() && then->first == index && then->second != reply);
-  if (differs && !std::exchange(has_warned_of_replies_, true)) {
-    log_(
-        Severity::kError,
-        "the call in command " + ShortText(index) +
-            " of the log gets another reply than before, so the state may differ too. Servers "
-            "compare their replies, and end the one that differs: run the program of the majority, "
-            "and change what a call does only from a new machine level on");
-  }
-  return Status::Ok();
+  return differs ? OtherReply("the call in command " + ShortText(index)) : Status::Ok();
 }
 
 // A call begins with its kind and its class version, and the call of a newer client must not hide
@@ -178,12 +209,16 @@ void History::Sample(const CallContext& context, std::string_view call) {
 void History::Append(CommandIndex index, std::uint32_t reply) {
   PAXOS_CHECK("U2", index == seen_, index, seen_);
   kept_.last = index;
-  kept_.replies.emplace_back(index, reply);
-  if (kept_.replies.size() > kKeptMax) kept_.replies.pop_front();
+  KeepReply(index, reply);
   if (kept_.unreadable.size() > kKeptMax) {
     kept_.first = std::max(kept_.first, kept_.unreadable.front().next());
     kept_.unreadable.pop_front();
   }
+}
+
+void History::KeepReply(CommandIndex index, std::uint32_t reply) {
+  kept_.replies.emplace_back(index, reply);
+  if (kept_.replies.size() > kKeptMax) kept_.replies.pop_front();
   has_news_ = true;
 }
 

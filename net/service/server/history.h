@@ -2,6 +2,9 @@
 // data directory. A later run is compared with it, since a new program replays the calls of the old
 // one. Calls that a snapshot covers are not replayed, so it keeps a sample of each kind of call.
 //
+// A replay whose replies differ ends the server. An operator overrules that for one start, by an
+// empty file `replay` in the data directory.
+//
 // The file may lag behind the log, or be missing. Those calls are taken as the program finds them.
 #pragma once
 
@@ -14,6 +17,7 @@
 #include <utility>
 
 #include "net/service/log.h"
+#include "paxos/core/message.h"
 #include "quorate/machine.h"
 #include "storage/files/replace_file.h"
 
@@ -47,11 +51,24 @@ class History {
 
   [[nodiscard]] const Outline& outline() const { return kept_; }
 
+  // The file `replay` is there: earlier replies are not compared.
+  [[nodiscard]] bool accepts_changes() const { return accepts_changes_; }
+  // After the replay, if the directory may be changed. Removes that file.
+  Status EndAcceptance();
+
+  // The node's digest of all replies, which also covers the calls that the file has dropped.
+  void NoteDigest(const ReplyCheck& replies) { kept_.digest = {replies.index, replies.replies}; }
+  [[nodiscard]] ReplyCheck digest() const { return {kept_.digest.first, kept_.digest.second}; }
+  // What it means if a replay has another digest there.
+  [[nodiscard]] Status OtherDigest() const;
+  void ForgetRepliesAfter(CommandIndex index);
+
   // kForeign: it has another first state, or cannot read a sample.
   Status CheckMachine(ServiceMachine& machine);
   // Before each command.
   void OnCommand(CommandIndex index);
-  // After each call. kForeign: an earlier run has understood it, and this one must stop.
+  // After each call. kForeign: an earlier run has understood it, or has given another reply. This
+  // one must stop.
   Status OnCall(const ServiceMachine& machine, const CallContext& context, std::string_view call,
                 const CallOutcome& outcome);
   // After the replay. kForeign: the state has reached `applied` without a call that an earlier
@@ -84,8 +101,13 @@ class History {
     // Calls in gaps that could not be read, one of a kind. They are nonsense, or the program was
     // wrong. A program that can read one of them must apply it, or its state lacks the effect.
     std::map<std::uint8_t, SampleCall> passed_over{};
+    std::pair<CommandIndex, std::uint32_t> digest{};
     friend PAXOS_SERIALIZE(Kept, first_state, first, last, unreadable, replies, samples, gaps,
-                           passed_over);
+                           passed_over, digest);
+  };
+  struct KeptWithoutDigest : Kept {
+    friend PAXOS_SERIALIZE(KeptWithoutDigest, first_state, first, last, unreadable, replies,
+                           samples, gaps, passed_over);
   };
   struct KeptUpToGaps : Kept {
     friend PAXOS_SERIALIZE(KeptUpToGaps, first_state, first, last, unreadable, replies, samples,
@@ -97,12 +119,14 @@ class History {
 
   [[nodiscard]] bool Knows(CommandIndex index) const;
   [[nodiscard]] Status CannotRead(CommandIndex index) const;
+  [[nodiscard]] Status OtherReply(const std::string& which) const;
   void PassOver(const CallContext& context, std::string_view call);
   void ForgetPassedOver(CommandIndex index);
   void Sample(const CallContext& context, std::string_view call);
   void OnUnexplained(CommandIndex index);
   void WarnOfUnexplained();
   void Append(CommandIndex index, std::uint32_t reply);
+  void KeepReply(CommandIndex index, std::uint32_t reply);
   [[nodiscard]] std::string Sealed();
   void AwaitSaving() const;
   void OnSaved(const Status& saved);
@@ -118,7 +142,7 @@ class History {
   std::uint64_t next_warning_ = 0;  // at that many; never in the replay
   std::set<CommandIndex> owed_;     // of `kept_.passed_over`, those that this program can read
   bool takes_samples_ = false;
-  bool has_warned_of_replies_ = false;
+  bool accepts_changes_ = false;
   bool has_news_ = false;
   Instant next_save_{};
   std::future<Status> saving_;

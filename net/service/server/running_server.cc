@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/service/host/hosted_group.h"
+#include "net/service/server/build_id.h"
 #include "paxos/health.h"
 
 namespace paxos::service::detail {
@@ -51,6 +52,7 @@ RunningServer::~RunningServer() {
 Status RunningServer::Open(std::unique_ptr<ServiceMachine> machine, ServiceOptions options,
                            const Setup& setup) {
   options.log = log_;
+  options.tuning.replica.program.build = BuildOf(*machine);
   options.on_lead = Guarded(options.on_lead);
   options.on_lead_lost = Guarded(options.on_lead_lost);
   Status opened;
@@ -70,14 +72,11 @@ Status RunningServer::Open(std::unique_ptr<ServiceMachine> machine, ServiceOptio
 
 Status RunningServer::OpenHere(const ServiceOptions& options, const Setup& setup) {
   if (Status same = machine_->Follow(history_); !same.ok()) return same;
-  auto server = Server::Start(loop_.runtime(), options, setup, *machine_,
-                              [this](const Status& why) { End(why); });
+  auto server = Server::Start(
+      loop_.runtime(), options, setup, *machine_, [this](const Status& why) { End(why); },
+      &history_);
   if (!server) return server.error();
   server_ = *std::move(server);
-  const CommandIndex applied = server_->node().replica().learner().position().last_index;
-  if (Status whole = history_.CheckNothingIsMissing(applied); !whole.ok()) return whole;
-  history_.EndReplay();
-  server_->Keep(history_);
   server_->WatchMachineBy([this] { return machine_->Complaint(); });
   if (threads_.PrepareForSlices()) {
     machine_->OnStandbyThread();

@@ -14,7 +14,7 @@ namespace paxos::service {
 namespace {
 
 // A host that the group does not list may join it, and may learn that a removal is done.
-bool IsOpenToAnyHost(std::string_view host, const AnyInquiry& inquiry, const Replica& replica) {
+bool IsOpenToAnyHost(std::string_view host, const Inquiry& inquiry, const Replica& replica) {
   const auto* change = std::get_if<MemberChange>(&inquiry);
   if (host.empty() || change == nullptr) return false;
   if (const auto* add = std::get_if<AddMember>(change)) return add->member.name == host;
@@ -46,11 +46,15 @@ Result<std::string> AnswerAt(ServiceMachine& machine, const Levels& levels,
 
 Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const ServiceOptions& options,
                                               const Setup& setup, ServiceMachine& machine,
-                                              OnEnd on_end) {
+                                              OnEnd on_end, detail::History* history) {
   if (Status s = CheckAddresses(options, setup.self); !s.ok()) return s;
   if (Status s = detail::CheckCallsFit(options, setup.alpha); !s.ok()) return s;
-  const SessionServerOptions sessions = detail::SessionOptionsOf(options, setup, machine);
+  SessionServerOptions sessions = detail::SessionOptionsOf(options, setup, machine);
+  paxos::detail::OwnTerms terms = detail::OwnTermsOf(options, machine);
+  sessions.replica.program = ProgramIdOf(terms, sessions.replica.program.build);
   if (Status s = sessions.Validate(); !s.ok()) return s.Annotate("ServiceOptions");
+  if (Status s = CheckFitsSlot(terms, sessions.replica); !s.ok())
+    return s.Annotate("ServiceOptions");
   const auto tls = LoadTlsOf(options, setup);
   if (!tls) return tls.error();
   ShellOptions shell = detail::ShellOptionsOf(options, setup, *tls, on_end);
@@ -70,7 +74,8 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
 
   std::unique_ptr<Server> server(
       new Server(runtime, options, shell, *std::move(disk), sessions, machine, std::move(on_end)));
-  if (Status s = server->shell_.Start(server->sessions_, server->loop_); !s.ok()) return s;
+  server->sessions_.KeepTerms(std::move(terms));
+  if (Status s = server->Replay(history); !s.ok()) return s;
   server->apply_.Start(net::Slices{});
   starting.reset();
   if (Status s = server->TakePart(setup, shell, detail::OwnClientOptions(options)); !s.ok())
@@ -102,6 +107,8 @@ Server::Server(net::Runtime& runtime, const ServiceOptions& options, const Shell
     : runtime_(runtime),
       cluster_(shell.transport.cluster),
       on_end_(std::move(on_end)),
+      log_(shell.log),
+      stop_time_max_(sessions.stop_time_max),
       disk_(std::move(disk)),
       shell_(runtime, shell, *disk_),
       sessions_(sessions, machine, *disk_, shell_.transport(), *this, &shell_.events()),
@@ -127,10 +134,34 @@ Server::Server(net::Runtime& runtime, const ServiceOptions& options, const Shell
   shell_.AmendStatusBy([this](NodeStatus& status) {
     if (first_start_)
       paxos::detail::AddWait(status, first_start_->WhyItWaits(), VerdictCause::kFounding);
+    status.is_level_held = sessions_.terms()->holds_level();
     if (placement_) placement_->AddWarning(status);
     paxos::detail::AddFullPort(status, ports_.CheckRoom());
   });
   if (!machine.HasEqualSnapshots()) backups_.RefuseComparisons();
+}
+
+// [U2] A log that has ended in a bad record may go on with other commands than the history knows.
+Status Server::Replay(detail::History* history) {
+  if (history == nullptr) return shell_.Start(sessions_, loop_);
+  const bool is_in_doubt = disk_->IsInDoubt();
+  if (history->accepts_changes()) sessions_.node().PreferLogToSnapshot();
+  if (!is_in_doubt) sessions_.node().ExpectReplies(history->digest(), history->OtherDigest());
+  if (Status s = shell_.Start(sessions_, loop_); !s.ok()) return s;
+  const CommandIndex applied = node().replica().learner().position().last_index;
+  if (Status whole = history->CheckNothingIsMissing(applied); !whole.ok()) return whole;
+  if (is_in_doubt) history->ForgetRepliesAfter(applied);
+  history->EndReplay();
+  history->WriteThrough(disk_->journaled_files());
+  history_ = history;
+  return history->EndAcceptance();
+}
+
+void Server::MakeWay(const std::function<void()>& then) {
+  shell_.MakeWay([this, then] {
+    if (stop_time_max_ <= Duration{}) return then();
+    stop_.emplace(net::Now(), sessions_.node(), stop_time_max_, log_, then);
+  });
 }
 
 // [N1]
@@ -192,9 +223,10 @@ Instant Server::EndTurn(Instant now) {
   ports_.SendBackups(now);
   apply_.EndTurn();
   meters_.EndTurn();
+  const Instant stopping = stop_ ? stop_->OnTurn(now) : kNever;
   if (node().failed()) return kNever;
-  return std::min(
-      {sessions_.next_wakeup(), subscriptions_.next_wakeup(), apply_.next_wakeup(), tending});
+  return std::min({stopping, sessions_.next_wakeup(), subscriptions_.next_wakeup(),
+                   apply_.next_wakeup(), tending});
 }
 
 // All that touches the machine, or that a program may expect on the machine's thread.
@@ -202,7 +234,10 @@ Instant Server::TendMachine(Instant now, ServiceMachine& machine) {
   TellOfMembers();
   lead_.ReportFence();
   open_sessions_ = sessions_.sessions().size();
-  if (history_ != nullptr) history_->SaveIfDue(now);
+  if (history_ != nullptr) {
+    history_->NoteDigest(node().replies());
+    history_->SaveIfDue(now);
+  }
   return database_watch_ ? database_watch_->OnTurn(now, *machine.disk_state()) : kNever;
 }
 
@@ -263,10 +298,12 @@ void Server::OnInquiry(const Asker& asker, const Question& question, bool is_adm
     return typed_clients_.OnNotice(asker.connection, question.payload);
   if (!apply_.Admit(asker.connection, question.payload.size()))
     return OnAnswer(asker, RetryReason::kOverloaded);
-  const Result<AnyInquiry> inquiry = Decode<AnyInquiry>(question.payload);
+  const Result<Inquiry> inquiry = Decode<Inquiry>(question.payload);
   if (!inquiry) return OnAnswer(asker, Refused{kUnknownQuestion, ErrorReason::kOldServers});
   const bool needs_admin = std::holds_alternative<MemberChange>(*inquiry) ||
-                           std::holds_alternative<HandOverInquiry>(*inquiry);
+                           std::holds_alternative<HandOverInquiry>(*inquiry) ||
+                           std::holds_alternative<detail::HoldInquiry>(*inquiry) ||
+                           std::holds_alternative<detail::KeepInquiry>(*inquiry);
   if (needs_admin && !is_admin &&
       !IsOpenToAnyHost(ports_.HostOf(asker.connection), *inquiry, node().replica()))
     return OnAnswer(asker, Refused{"this takes the certificate of a server, or of user admin",
@@ -410,6 +447,23 @@ void Server::On(const Asker& asker, const HandOverInquiry& inquiry) {
   if (inquiry.to == NodeId{}) return OnAnswer(asker, Refused{"name the server that is to lead"});
   Tell(asker, placement_ ? placement_->HandOver(inquiry.to)
                          : sessions_.node().HandOver(net::Now(), inquiry.to));
+}
+
+void Server::On(const Asker& asker, const detail::ShapesInquiry& /*inquiry*/) {
+  sessions_.Read(net::Now(), asker, [this](const Asker& to) {
+    Tell(to, std::string(sessions_.sessions().terms().shapes()));
+  });
+}
+
+void Server::On(const Asker& asker, const detail::HoldInquiry& inquiry) {
+  if (!sessions_.IsLeading()) return sessions_.AnswerWhereToAsk(asker);
+  Tell(asker, sessions_.terms()->Hold(inquiry.holds));
+}
+
+void Server::On(const Asker& asker, const detail::KeepInquiry& inquiry) {
+  if (inquiry.keeper != node().replica().options().self || inquiry.token == 0)
+    return OnAnswer(asker, Refused{"another server than the named one is at this address"});
+  Tell(asker, sessions_.node().KeepState(net::Now(), inquiry.token));
 }
 
 void Server::Tell(const Asker& asker, const ChangeAnswer& answer) {

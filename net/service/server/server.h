@@ -8,6 +8,7 @@
 
 #include "net/service/protocol.h"
 #include "net/service/server/assembly.h"
+#include "net/service/server/clean_stop.h"
 #include "net/service/server/client_ports.h"
 #include "net/service/server/database_watch.h"
 #include "net/service/server/first_start.h"
@@ -35,10 +36,11 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
 
   // Opens the disk, replays the log and opens the ports. `runtime` and `machine` must outlive the
   // server, and the loop must not run again once the server is destroyed. `options.log` is not
-  // null.
+  // null. A `history` is compared with the replay, saved, and shown to founders and joiners that
+  // ask. It must outlive the server too.
   static Result<std::unique_ptr<Server>> Start(net::Runtime& runtime, const ServiceOptions& options,
                                                const Setup& setup, ServiceMachine& machine,
-                                               OnEnd on_end);
+                                               OnEnd on_end, detail::History* history = nullptr);
   ~Server() override;
 
   [[nodiscard]] const Node& node() const { return sessions_.node(); }
@@ -48,8 +50,9 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   void WatchMachineBy(std::function<std::string()> complaint) {
     machine_complaint_ = std::move(complaint);
   }
-  // If it leads, another server takes over. `then` is called in any case, within a few seconds.
-  void MakeWay(const std::function<void()>& then) { shell_.MakeWay(then); }
+  // If it leads, another server takes over. Then it saves its state, and takes no more part. `then`
+  // is called in any case, within a few seconds and the option stop_time_max.
+  void MakeWay(const std::function<void()>& then);
   // One attempt, whose outcome nobody is told.
   void HandOver(NodeId to);
   // The loop has stopped, perhaps during a slice.
@@ -60,11 +63,6 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   [[nodiscard]] Shell& shell() { return shell_; }
   [[nodiscard]] std::shared_ptr<detail::NearPort> near_port() const { return ports_.near(); }
 
-  // Saves it, and shows it to founders and joiners that ask. It must outlive the server.
-  void Keep(detail::History& history) {
-    history_ = &history;
-    history.WriteThrough(disk_->journaled_files());
-  }
   // The state machine works in errands of the runtime, which must not be on the program's
   // io_context.
   void UseStandbyThread();
@@ -85,6 +83,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   Server(net::Runtime& runtime, const ServiceOptions& options, const ShellOptions& shell,
          std::unique_ptr<storage::LevelDbStorage> disk, const SessionServerOptions& sessions,
          ServiceMachine& machine, OnEnd on_end);
+  Status Replay(detail::History* history);
   Status TakePart(const Setup& setup, const ShellOptions& shell, const ClientOptions& asking);
   [[nodiscard]] PersistSeq DurableAtFounding() const;
   Instant EndTurn(Instant now);
@@ -115,6 +114,9 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   void On(const Asker& asker, const HandOverInquiry& inquiry);
   void On(const Asker& asker, const OutlineInquiry& inquiry);
   void On(const Asker& asker, const detail::VerdictInquiry& inquiry);
+  void On(const Asker& asker, const detail::ShapesInquiry& inquiry);
+  void On(const Asker& asker, const detail::HoldInquiry& inquiry);
+  void On(const Asker& asker, const detail::KeepInquiry& inquiry);
   void AskMachine(const Asker& asker, std::string question, std::optional<LocalAnswer> local);
   // These two are false if it is too large.
   bool SendResponse(const Asker& asker);
@@ -128,6 +130,8 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   net::Runtime& runtime_;
   const ClusterId cluster_;
   const OnEnd on_end_;
+  const Log log_;
+  const Duration stop_time_max_;
   std::function<std::string()> machine_complaint_;
   const std::unique_ptr<storage::LevelDbStorage> disk_;
   Shell shell_;
@@ -150,6 +154,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   std::uint64_t members_version_ = 0;        // that the clients were told
   detail::History* history_ = nullptr;
   std::optional<detail::DatabaseWatch> database_watch_;
+  std::optional<detail::CleanStop> stop_;
 };
 
 }  // namespace paxos::service

@@ -95,7 +95,7 @@ std::optional<Refused> TypedClients::OnRequest(const Asker& asker, const Session
   return std::nullopt;
 }
 
-std::optional<Refused> TypedClients::OnInquiry(const Asker& asker, const AnyInquiry& inquiry) {
+std::optional<Refused> TypedClients::OnInquiry(const Asker& asker, const Inquiry& inquiry) {
   if (std::holds_alternative<ReadEmitted>(inquiry)) {
     const auto found = connections_.find(asker.connection);
     if (found == connections_.end() || !found->second.current) return std::nullopt;

@@ -38,7 +38,7 @@ class TypedClients {
   }
   [[nodiscard]] std::optional<Refused> OnRequest(const Asker& asker,
                                                  const SessionRequestBody& body);
-  [[nodiscard]] std::optional<Refused> OnInquiry(const Asker& asker, const AnyInquiry& inquiry);
+  [[nodiscard]] std::optional<Refused> OnInquiry(const Asker& asker, const Inquiry& inquiry);
 
   // ---- before an answer is sent
   void Adapt(const Asker& asker, ServerAnswer& answer) {

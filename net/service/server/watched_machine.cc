@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "paxos/session/terms.h"
+
 namespace paxos::service {
 namespace {
 
@@ -28,6 +30,8 @@ Status detail::StatusOfException() {
     throw;
   } catch (const MachineThrew& threw) {
     return {threw.code, threw.what()};
+  } catch (const paxos::detail::ShapesRefused& refused) {
+    return {ErrorCode::kForeign, refused.what()};
   } catch (...) {
     return {ErrorCode::kInternal,
             "its state machine, a callback or the system threw " + DescribeException()};

@@ -117,6 +117,7 @@ TEST_F(ServiceOnDiskTest, ABackupHasEveryCallAndFoundsANewCluster) {
 
 TEST_F(ServiceOnDiskTest, K1_AMachineThatComesBackAheadOfItsCheckpointIsRefused) {
   options_.tuning.replica.checkpoint_commands = 1000;
+  options_.tuning.stop_time_max = {};
   flaw_ = Flaw::kCommitsItself;
   FoundOnDisk("a");
   Add(3);

@@ -278,6 +278,7 @@ TEST_F(HostTest, AGroupThatThrowsInItsReplayIsAnErrorOfStart) {
       throw std::runtime_error("oops");
     }
   };
+  options_.tuning.stop_time_max = {};
   FoundGroup("bad", "a");
   for (const char* sum : {"1", "2", "3"}) EXPECT_EQ(Add('a', "bad"), sum);
   groups_.clear();

@@ -224,6 +224,7 @@ TEST_P(ModeTest, EachFenceIsReportedLostBeforeItIsWithdrawn) {
 }
 
 TEST_P(ModeTest, ADatabaseKeepsOneThreadFromOpenThroughTheReplayToItsEnd) {
+  options_.tuning.stop_time_max = {};
   Init('a', "a");
   for (const bool is_restart : {false, true}) {
     if (is_restart) options_.tuning.replica.checkpoint_commands = 2;
@@ -323,16 +324,6 @@ TEST_P(BusyModeTest, LongQuestionsAtBothFollowersStopNoCall) {
 }
 
 using IoModeTest = ServiceCluster;
-
-TEST_F(IoModeTest, WarnsIfADatabaseIsOpenedOnAnotherThreadThanTheOneOfIo) {
-  IoThread elsewhere;
-  BoundDatabase::Seen seen;
-  options_.io = &elsewhere.io;
-  ASSERT_EQ(Service::Init(OptionsOf('a'), FoundingOf('a', "a")), Status::Ok());
-  const auto service = *Service::Start(OptionsOf('a'), std::make_unique<BoundDatabase>(seen));
-  EXPECT_TRUE(service->Call("x").get());
-  EXPECT_TRUE(Says(lines_.text(), "Call Start on the only thread"));
-}
 
 }  // namespace
 }  // namespace paxos::service::modes_test

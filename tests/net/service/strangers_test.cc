@@ -183,7 +183,8 @@ TEST_F(StrangersTest, M2_ReadsLeaveTheReplicaOfADeletedCluster) {
 
 TEST_F(StrangersTest, AnOrdinaryUserCannotUseTheSessionOfAnotherUserOrOfAServer) {
   FoundWithTls();
-  ASSERT_EQ(*services_.at('a')->Call("add").get(), "1");  // in session 1
+  ASSERT_EQ(*services_.at('a')->Call("add").get(), "1");
+  const SessionId servers(3);  // after the time of day and the terms
   BareClient ann(ClientAddress('a'), Issue(Holder::kUser, "ann"));
   BareClient bob(ClientAddress('a'), Issue(Holder::kUser, "bob"));
   const SessionId anns = ann.Open(1);
@@ -191,7 +192,7 @@ TEST_F(StrangersTest, AnOrdinaryUserCannotUseTheSessionOfAnotherUserOrOfAServer)
   const SessionId bobs = bob.Open(1);
   ASSERT_NE(bobs, anns);
   ASSERT_EQ(bob.Do(SessionCall{bobs, 1, 1, "add"}), SessionResult(CallAnswered{"2"}));
-  for (const SessionId session : {SessionId(1), anns}) {
+  for (const SessionId session : {servers, anns}) {
     for (const SessionRequestBody& body : std::vector<SessionRequestBody>{
              SessionCall{session, 1, 1, "add"}, CancelCall{session, 3, 1, 2}, KeepAlive{session},
              CloseSession{session}})
@@ -201,7 +202,7 @@ TEST_F(StrangersTest, AnOrdinaryUserCannotUseTheSessionOfAnotherUserOrOfAServer)
   EXPECT_EQ(*services_.at('a')->Call("add").get(), "4");
   BareClient admin(ClientAddress('a'), Issue(Holder::kUser, kAdminUser));
   BareClient server(ClientAddress('a'), OptionsOf('a').tls);
-  EXPECT_EQ(admin.Do(CloseSession{SessionId(1)}), SessionResult(SessionClosed{}));
+  EXPECT_EQ(admin.Do(CloseSession{servers}), SessionResult(SessionClosed{}));
   EXPECT_EQ(server.Do(CloseSession{anns}), SessionResult(SessionClosed{}));
 }
 

@@ -211,7 +211,7 @@ TEST_F(ShapesNoticeTest, ShapesThatAreDamagedOrTooLargeRefuseTheCallsThatFollow)
 }
 
 TEST_F(ShapesNoticeTest, U1_AnOlderServerTakesANoticeForNoInquiry) {
-  EXPECT_FALSE(Decode<AnyInquiry>(Encode(detail::ShapesNotice{})));
+  EXPECT_FALSE(Decode<Inquiry>(Encode(detail::ShapesNotice{})));
   EXPECT_EQ(Encode(detail::ShapesNotice{.number = 1, .shapes = "ab", .cancelled_kind = 3}),
             "\177\1\2ab\1\3");
 }

@@ -1,4 +1,6 @@
 // A server's directory, and its peers, meet another program.
+#include <fstream>
+
 #include "net/service/server/history.h"
 #include "paxos/typed/machine.h"
 #include "quorate/admin.h"
@@ -45,8 +47,39 @@ struct Files : storage::SqliteState {
   }
 };
 
+// As in a log without terms, or as a ServiceMachine: only the history tells what was applied.
+template <class Logic>
+struct WithoutShapes final : ServiceMachine {
+  CallOutcome Apply(const CallContext& context, std::string_view call) override {
+    return typed.Apply(context, call);
+  }
+  [[nodiscard]] std::string Answer(std::string_view asked) const override {
+    return typed.Answer(asked);
+  }
+  [[nodiscard]] std::string Snapshot() const override { return typed.Snapshot(); }
+  Status Restore(std::string_view snapshot) override { return typed.Restore(snapshot); }
+  [[nodiscard]] bool MeansUnreadable(std::string_view reply) const override {
+    return typed.MeansUnreadable(reply);
+  }
+  [[nodiscard]] std::optional<bool> CanRead(std::uint32_t level,
+                                            std::string_view call) const override {
+    return typed.CanRead(level, call);
+  }
+  Typed<Logic> typed;
+};
+
+template <class Logic>
+std::unique_ptr<ServiceMachine> MachineOf() {
+  using Machine =
+      std::conditional_t<std::is_base_of_v<DiskState, Logic>, Typed<Logic>, WithoutShapes<Logic>>;
+  return std::make_unique<Machine>();
+}
+
 class ServiceUpgradeTest : public ServiceCluster {
  protected:
+  // A stop saves nothing, so each start has calls to replay, as after a crash.
+  ServiceUpgradeTest() { options_.tuning.stop_time_max = {}; }
+
   void Init(const std::string& names) {
     for (const char name : names)
       EXPECT_EQ(Service::Init(OptionsOf(name), FoundingOf(name, names)), Status::Ok());
@@ -54,13 +87,13 @@ class ServiceUpgradeTest : public ServiceCluster {
   template <class Logic>
   TypedClient<Logic> Started(char name = 'a') {
     services_.erase(name);
-    services_[name] = *Service::Start(OptionsOf(name), std::make_unique<Typed<Logic>>());
+    services_[name] = *Service::Start(OptionsOf(name), MachineOf<Logic>());
     return TypedClient<Logic>(*services_[name]);
   }
   template <class Logic>
   Result<DirectoryInfo> Examined() {
     services_.erase('a');
-    return Examine(OptionsOf('a'), std::make_unique<Typed<Logic>>());
+    return Examine(OptionsOf('a'), MachineOf<Logic>());
   }
   void AddThreeAfterNonsense() {
     Init("a");
@@ -76,7 +109,7 @@ class ServiceUpgradeTest : public ServiceCluster {
 
 TEST_F(ServiceUpgradeTest, U2_AProgramThatCannotReadAppliedCallsDoesNotServeAndTheFormerStillDoes) {
   AddThreeAfterNonsense();
-  const auto refused = Service::Start(OptionsOf('a'), std::make_unique<Typed<Sum<After>>>());
+  const auto refused = Service::Start(OptionsOf('a'), MachineOf<Sum<After>>());
   ASSERT_TRUE(Says(MessageOf(refused), "BOOST_CLASS_VERSION"));
   EXPECT_EQ(refused.error().code(), ErrorCode::kForeign);
   EXPECT_EQ(MessageOf(Examined<Sum<After>>()), MessageOf(refused));
@@ -89,7 +122,7 @@ TEST_F(ServiceUpgradeTest, U2_ItIsRefusedThoughASnapshotCoversTheCalls) {
   Started<Sum<Before>>();
   ASSERT_TRUE(Backup({.servers = ClientAddress('a')}, folder_ / "backup"));
   EXPECT_TRUE(Says(MessageOf(Examined<Sum<After>>()), "BOOST_CLASS_VERSION"));
-  EXPECT_FALSE(Service::Start(OptionsOf('a'), std::make_unique<Typed<Sum<After>>>()));
+  EXPECT_FALSE(Service::Start(OptionsOf('a'), MachineOf<Sum<After>>()));
   std::filesystem::remove(folder_ / "a/history");
   EXPECT_EQ(*Started<Sum<After>>().Ask(0).get(), 3);  // so nothing was replayed
 }
@@ -114,12 +147,11 @@ TEST_F(ServiceUpgradeTest, U2_AJoinerStopsAtACallThatAMemberHasApplied) {
   Started<Sum<Before>>();
   const Joining joining{Server('b'), ClientAddress('a')};
   {
-    const auto joined =
-        Service::Join(OptionsOf('b'), joining, std::make_unique<Typed<Sum<After>>>());
+    const auto joined = Service::Join(OptionsOf('b'), joining, MachineOf<Sum<After>>());
     EXPECT_TRUE(
         Says(joined ? (*joined)->Wait().message() : MessageOf(joined), "BOOST_CLASS_VERSION"));
   }
-  EXPECT_TRUE(Service::Join(OptionsOf('b'), joining, std::make_unique<Typed<Sum<Before>>>()));
+  EXPECT_TRUE(Service::Join(OptionsOf('b'), joining, MachineOf<Sum<Before>>()));
 }
 
 TEST_F(ServiceUpgradeTest, U2_AMemberStillKnowsItsCallsAfterASnapshotHasSkippedLaterOnes) {
@@ -201,7 +233,7 @@ TEST_F(ServiceUpgradeTest, U2_AStateThatWasSavedWithoutACallIsRefusedBeforeAnyFu
   Started<Sum<After>>();
   ASSERT_TRUE(Backup({.servers = ClientAddress('a')}, folder_ / "backup"));
   EXPECT_TRUE(Says(MessageOf(Examined<Sum<Before>>()), "replace this server"));
-  const auto refused = Service::Start(OptionsOf('a'), std::make_unique<Typed<Sum<Before>>>());
+  const auto refused = Service::Start(OptionsOf('a'), MachineOf<Sum<Before>>());
   EXPECT_TRUE(Says(MessageOf(refused), "replace this server"));
 }
 
@@ -210,20 +242,13 @@ TEST_F(ServiceUpgradeTest, U2_AnUnreadableCallIsReportedAsItComes) {
   EXPECT_TRUE(lines_.Await("cannot read 1 of the calls"));
 }
 
-TEST_F(ServiceUpgradeTest, U2_OtherRepliesAreOnlyAWarning) {
-  AddThreeAfterNonsense();
-  using Reworded = Sum<Before, 100>;
-  EXPECT_TRUE(Says(Describe(*Examined<Reworded>()), "gets another reply than before"));
-  EXPECT_EQ(*Started<Reworded>().Ask(0).get(), 3);
-  EXPECT_TRUE(lines_.Await("gets another reply than before"));
-}
-
 TEST_F(ServiceUpgradeTest, U2_WithoutAHistoryUnreadableCallsAreReported) {
   AddThreeAfterNonsense();
   std::filesystem::remove(folder_ / "a/history");
   EXPECT_TRUE(Says(Describe(*Examined<Sum<After>>()), "cannot read 4 of the calls"));
   Started<Sum<After>>();
   EXPECT_TRUE(lines_.Await("cannot read 4 of the calls"));
+  std::ofstream(folder_ / "a/replay").close();
   EXPECT_EQ(*Started<Sum<Before>>().Ask(0).get(), 3);
 }
 

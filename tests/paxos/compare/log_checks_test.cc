@@ -205,7 +205,7 @@ TEST_F(LogChecksTest, C4_OnlyEqualStatesAtAMajorityOfAllVotersSetOrClearTheMark)
   EXPECT_FALSE(differs_after({{kLeader, 7}}));
 }
 
-TEST_F(LogChecksTest, C4_AMarkedNodeWithholdsItsSnapshotButVotesAndLeadsIfNobodyElseDoes) {
+TEST_F(LogChecksTest, C4_AMarkedNodeWithholdsItsSnapshotAndVotesButNeverLeads) {
   Learn(detail::ComparisonCommand());
   for (const NodeId peer : {kLeader, kOther}) Tell(peer, {Slot{2}, Step::kSaved, 9, 8});
   Save(7);
@@ -213,10 +213,44 @@ TEST_F(LogChecksTest, C4_AMarkedNodeWithholdsItsSnapshotButVotesAndLeadsIfNobody
   EXPECT_FALSE(Sent<SnapshotOffer>(kOther));
   Hear(kLeader, Accept{kBallot, Slot{3}, Slot{2}, SharedEntry(EntryOf("a"))});
   EXPECT_TRUE(Sent<Accepted>(kLeader));
-  for (const bool is_overdue : {false, true}) {
+  for (int timeouts = 0; timeouts < 10; ++timeouts) {
     Wait(replica_->options().election_timeout_max);
-    EXPECT_EQ(Sent<PreVote>(kOther), is_overdue);
+    EXPECT_FALSE(Sent<PreVote>(kOther));
   }
+  Campaign();
+  EXPECT_FALSE(Sent<Prepare>(kOther));
+}
+
+TEST_F(LogChecksTest, C4_PeersThatDifferAreNoPartOfAMajority) {
+  Learn(detail::ComparisonCommand());
+  Save(7);
+  for (const NodeId peer : {kLeader, kOther})
+    Check(peer, {Own().prefix, Own().position, false, {Slot{2}, Step::kSaved, 9, 8}, true});
+  EXPECT_FALSE(replica_->Differs());
+}
+
+TEST_F(LogChecksTest, C5_AnIdleNodeComparesItsRepliesWithTheLeaders) {
+  Learn("a");
+  replica_->OnApplied({CommandIndex{1}, 7});
+  LogCheck check = Own();
+  check.applied = CommandIndex{1};
+  check.replies = 8;
+  Check(kLeader, check);
+  EXPECT_TRUE(replica_->Differs());
+  EXPECT_FALSE(replica_->IsMarkedAsDiffering());
+  check.replies = 9;
+  Check(kOther, check);
+  EXPECT_TRUE(replica_->IsMarkedAsDiffering());
+}
+
+TEST_F(LogChecksTest, C5_OnlyASnapshotLeadsPastAnotherNodesKeep) {
+  const LogCheck beyond = With(EntryOf(detail::KeepCommand()), Own());
+  Learn(detail::KeepCommand());
+  EXPECT_EQ(Own().prefix, Slot{1});
+  EXPECT_TRUE(replica_->Differs() && Sent<FetchSnapshot>(kLeader));
+  replica_->OnSnapshotSaved(now_, {.mark = beyond.prefix, .position = beyond.position, .bytes = 9});
+  EXPECT_EQ(Own().prefix, Slot{2});
+  EXPECT_FALSE(replica_->Differs());
 }
 
 TEST_F(LogChecksTest, C4_AMarkedNodeIsTheLastSourceOnlyWhileAPeerKeepsAsking) {
@@ -296,7 +330,7 @@ TEST(ComparingLevelTest, U1_ALevelThatOnlyAnnouncesReadLeasesIsNeverReached) {
     EXPECT_EQ(upgrade.TakesReadLeases(kOther), told % 2 == 0);
   }
   options.read_lease = 200ms;
-  EXPECT_EQ(options.announced_levels().core, 10U);
+  EXPECT_EQ(options.announced_levels().core, kCoreLevel + 1);
 }
 
 }  // namespace paxos::values::log_checks_test
