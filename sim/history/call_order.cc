@@ -111,7 +111,7 @@ class CallSearch {
   bool Fits(ServiceMachine& machine, const Exchange& call, std::uint64_t number) const {
     const CallContext context = call.context.value_or(
         CallContext{CommandIndex{number}, LogTime{}, SessionId{call.client}, number});
-    machine.BeforeCommand({context.index, context.log_time, context.levels});
+    machine.BeforeCommand({context.index, context.log_time, context.levels, context.time_of_day});
     const CallOutcome outcome = machine.Apply(context, call.asked);
     if (!outcome.reply || !outcome.late.empty()) doubt_ = "a call waits for another one";
     return !call.returned || outcome.reply == call.told;
