@@ -67,8 +67,8 @@ Status Node::Replay(const std::function<void(Slot at, Slot of)>& progress) {
       if (Status understood = CheckLevels(); !understood.ok()) return understood;
       applier_.Replay(*replica_, delivery);
       if (applier_.HasFailed()) return applier_.failure();
+      if (progress) progress(entry.slot, prefix);
     }
-    if (progress) progress(replica_->learner().delivered(), prefix);
   }
   applier_.EndReplay();
   reported_version_ = replica_->configurations().newest().version;

@@ -77,7 +77,7 @@ class Node final : public StorageEvents {
   Node& operator=(const Node&) = delete;
 
   // Recovers from the storage and replays the chosen log into the state machine, `replay_progress`
-  // (if given) being told after each chunk how far it is. Before any input. kForeign: the disk is
+  // (if given) being told after each slot how far it is. Before any input. kForeign: the disk is
   // for other members or another alpha than the options name. If a storage that Heals has lost a
   // part of that log, the node starts all the same, and gets the part from its peers [H1].
   Status Start(Instant now, const std::function<void(Slot at, Slot of)>& replay_progress = {});

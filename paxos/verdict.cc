@@ -61,6 +61,10 @@ ServerVerdict detail::WithoutDetails(const ServerVerdict& verdict) {
                                 "this server has failed",
                                 "this server was stopped"};
   const char* reason = kReasons.at(static_cast<std::size_t>(verdict.state));
+  // The progress of a replay is only two numbers.
+  if (verdict.state == ServerState::kCatchingUp &&
+      verdict.causes == std::set{VerdictCause::kStarting})
+    reason = verdict.reason.c_str();
   if (verdict.Has(VerdictCause::kNoRoom)) reason = "this server has no room for another client";
   if (verdict.Has(VerdictCause::kNoCertificate)) reason = "this server has no working certificate";
   return {verdict.state, reason, "", verdict.is_ready, verdict.causes};

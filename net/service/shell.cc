@@ -125,7 +125,12 @@ Status Shell::Start(SessionServer& sessions, net::NodeLoop& loop) {
   disk_.Start(sessions.node());
 
   options_.log(Severity::kInfo, "restoring the state");
-  Status replayed = sessions.Start(net::Now(), ProgressOf("replayed", options_.log));
+  const auto log_progress = ProgressOf("replayed", options_.log);
+  Status replayed = sessions.Start(net::Now(), [&](Slot at, Slot of) {
+    log_progress(at, of);
+    if (options_.replay != nullptr) options_.replay->Note(at, of);
+  });
+  if (options_.replay != nullptr) options_.replay->End();
   // The node must know what was witnessed before a founder can ask whether it has run before.
   if (replayed.ok()) FollowWitness(net::Now());
   if (replayed.ok()) WarnOfLargePromises(sessions.node().replica().options(), options_);

@@ -27,6 +27,7 @@
 #include "net/service/admin/fork_note.h"
 #include "net/service/admin/hang_watch.h"
 #include "net/service/admin/metrics.h"
+#include "net/service/admin/replay_progress.h"
 #include "net/service/admin/report.h"
 #include "net/service/log.h"
 #include "paxos/session/server.h"
@@ -77,6 +78,8 @@ struct ShellOptions {
   // Internal. A Host's threads that write small files, and that look for hangs.
   storage::Worker* file_writer = nullptr;
   detail::HangWatcher* watchers = nullptr;
+  // Internal. Where the start notes how far it has replayed the log.
+  detail::ReplayProgress* replay = nullptr;
 };
 
 class Shell final : private NodeEvents, private net::TurnHandler {

@@ -642,7 +642,7 @@ TEST_F(NodeTest, AStartReplaysTheWholeChosenLogInChunks) {
   EXPECT_EQ(world_.calls,
             (Calls{"read slots 1..3", "apply v at 1", "applied: did v", "apply w at 2",
                    "applied: did w", "read slots 3..3", "apply x at 3", "applied: did x"}));
-  EXPECT_EQ(progress, (std::vector<Slot>{S(2), S(3)}));
+  EXPECT_EQ(progress, (std::vector<Slot>{S(1), S(2), S(3)}));
 }
 
 TEST_F(NodeTest, AStartKnowsWhatIsDurable) {

@@ -63,6 +63,12 @@ void HostGroups::Forget(const std::string& name) {
   notes_.erase(name);
 }
 
+ServerVerdict HostGroups::VerdictOf(const std::string& name, const ReplicaInfo& note) const {
+  const auto found = taken_.find(name);
+  if (found == taken_.end() || found->second.group == nullptr) return note.verdict;
+  return found->second.group->VerdictOfReplay().value_or(note.verdict);
+}
+
 HostMetrics HostGroups::Measure(Shown shown, const std::string& pattern) const {
   const net::Certified wanted{.groups = {pattern}};
   const std::lock_guard lock(mutex_);
@@ -78,7 +84,7 @@ HostMetrics HostGroups::Measure(Shown shown, const std::string& pattern) const {
   for (const auto& [name, note] : notes_) {
     if (all.groups.contains(name) || !net::detail::NamesGroup(wanted, name)) continue;
     const bool is_new = note.verdict.Has(VerdictCause::kJoining);
-    all.groups[name].facts = {.status = {.verdict = note.verdict},
+    all.groups[name].facts = {.status = {.verdict = VerdictOf(name, note)},
                               .cluster = ClusterIdOf(name),
                               .member_role = is_new ? MemberRole::kLearner : MemberRole::kVoter};
   }
@@ -102,6 +108,7 @@ std::optional<ReplicaInfo> HostGroups::Describe(const std::string& name) const {
   const std::lock_guard lock(mutex_);
   if (!notes_.contains(name)) return std::nullopt;
   ReplicaInfo replica = notes_.at(name);
+  replica.verdict = VerdictOf(name, replica);
   const HostedGroup* const group = taken_.contains(name) ? taken_.at(name).group : nullptr;
   if (auto metrics = group != nullptr ? group->metrics() : std::nullopt) {
     replica.node = metrics->facts.members.node;

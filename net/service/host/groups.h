@@ -64,6 +64,8 @@ class HostGroups : public std::enable_shared_from_this<HostGroups> {
     bool counts = false;
   };
 
+  // Of a group whose server does not run yet, or any more. The caller holds the mutex.
+  [[nodiscard]] ServerVerdict VerdictOf(const std::string& name, const ReplicaInfo& note) const;
   void Release(const std::string& name, std::unique_ptr<HostedGroup> group);
 
   mutable std::mutex mutex_;

@@ -20,6 +20,7 @@ void HostedGroup::Equip(ShellOptions& shell) {
   shell.transport.trunks = ports_.trunks;
   shell.file_writer = &file_writer_;
   shell.watchers = &watchers();
+  shell.replay = &replay_;
 }
 
 Status HostedGroup::AttachToJournal(storage::LevelDbStorage& disk) {
@@ -33,6 +34,7 @@ void HostedGroup::OnStarted(RunningServer& server) {
 }
 
 void HostedGroup::OnGone() {
+  replay_.End();  // the machine may have thrown
   const std::lock_guard lock(mutex_);
   if (server_ != nullptr) past_metrics_ = server_->metrics();
   server_ = nullptr;

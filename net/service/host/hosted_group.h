@@ -53,6 +53,8 @@ class HostedGroup {
   void HandOver(NodeId to);
   // None: it has no server.
   [[nodiscard]] std::optional<ServerMetrics> metrics() const;
+  // None: its server is not replaying its log.
+  [[nodiscard]] std::optional<ServerVerdict> VerdictOfReplay() const { return replay_.verdict(); }
   [[nodiscard]] std::optional<MembersStatus> MembersIfLed() const;
   [[nodiscard]] bool IsLeadChosen() const;
   // The last ones of its server, once that is gone.
@@ -66,6 +68,7 @@ class HostedGroup {
   const Ports ports_;
   storage::detail::Journal* const journal_;
   storage::Worker file_writer_{&threads_->small_files};
+  ReplayProgress replay_;
   mutable std::mutex mutex_;  // for all below
   RunningServer* server_ = nullptr;
   std::optional<ServerMetrics> past_metrics_;

@@ -55,17 +55,21 @@ Status RunningServer::Open(std::unique_ptr<ServiceMachine> machine, ServiceOptio
   options.tuning.replica.program.build = BuildOf(*machine);
   options.on_lead = Guarded(options.on_lead);
   options.on_lead_lost = Guarded(options.on_lead_lost);
+  {
+    const MutexLock lock(mutex_);
+    paxos::detail::SetVerdict(metrics_.facts.status, paxos::detail::VerdictOfReplay());
+  }
   Status opened;
   threads_.RunAtMachine([&] {
     const LoopThread mark;  // for the replay
     try {
       machine_.emplace(std::move(machine), log_, hosted_ ? &hosted_->watchers() : nullptr);
-      opened = OpenHere(options, setup);
+      if (!options.http.empty()) opened = OpenMonitor(options.http);
+      if (opened.ok()) opened = OpenHere(options, setup);
     } catch (...) {
       opened = StatusOfException();
     }
   });
-  if (opened.ok() && !options.http.empty()) opened = OpenMonitor(options.http);
   const MutexLock lock(mutex_);
   return opened.ok() ? callback_failure_ : opened;
 }
@@ -74,7 +78,7 @@ Status RunningServer::OpenHere(const ServiceOptions& options, const Setup& setup
   if (Status same = machine_->Follow(history_); !same.ok()) return same;
   auto server = Server::Start(
       loop_.runtime(), options, setup, *machine_, [this](const Status& why) { End(why); },
-      &history_);
+      &history_, &replay_);
   if (!server) return server.error();
   server_ = *std::move(server);
   server_->WatchMachineBy([this] { return machine_->Complaint(); });
@@ -98,7 +102,7 @@ Status RunningServer::OpenMonitor(const std::string& address) {
   };
   const auto obstacle = [this, lone](const std::string& group) -> Result<std::string> {
     if (!group.empty()) return lone;
-    return ObstacleOf(status().verdict);
+    return ObstacleOf(replay_.verdict().value_or(status().verdict));
   };
   auto port = MonitorPort::Open(address, {.metrics = text, .obstacle = obstacle});
   if (!port) return port.error();

@@ -64,6 +64,7 @@ class RunningServer final : private net::TurnHandler {
   ServerThreads threads_;
   net::detail::Loop& loop_ = threads_.loop();
   const Log log_;
+  ReplayProgress replay_;  // a group's is in `hosted_`
 
   // ---- the loop's. Other threads only ask the machine for its complaint.
   History history_;

@@ -46,7 +46,8 @@ Result<std::string> AnswerAt(ServiceMachine& machine, const Levels& levels,
 
 Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const ServiceOptions& options,
                                               const Setup& setup, ServiceMachine& machine,
-                                              OnEnd on_end, detail::History* history) {
+                                              OnEnd on_end, detail::History* history,
+                                              detail::ReplayProgress* replay) {
   if (Status s = CheckAddresses(options, setup.self); !s.ok()) return s;
   if (Status s = detail::CheckCallsFit(options, setup.alpha); !s.ok()) return s;
   SessionServerOptions sessions = detail::SessionOptionsOf(options, setup, machine);
@@ -58,6 +59,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   const auto tls = LoadTlsOf(options, setup);
   if (!tls) return tls.error();
   ShellOptions shell = detail::ShellOptionsOf(options, setup, *tls, on_end);
+  shell.replay = replay;
   if (options.hosted) options.hosted->Equip(shell);
   std::optional<net::detail::StartingPort> starting;  // [N2]
   if (!options.hosted) starting.emplace(shell.transport.listen, options.transport);

@@ -40,7 +40,8 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   // ask. It must outlive the server too.
   static Result<std::unique_ptr<Server>> Start(net::Runtime& runtime, const ServiceOptions& options,
                                                const Setup& setup, ServiceMachine& machine,
-                                               OnEnd on_end, detail::History* history = nullptr);
+                                               OnEnd on_end, detail::History* history = nullptr,
+                                               detail::ReplayProgress* replay = nullptr);
   ~Server() override;
 
   [[nodiscard]] const Node& node() const { return sessions_.node(); }

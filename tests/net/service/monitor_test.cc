@@ -64,6 +64,60 @@ TEST_F(MonitorTest, AServiceThatWaitsIsAliveButNotReady) {
   EXPECT_TRUE(Says(MessageOf(Open('c')), "the address for HTTP"));
 }
 
+// The call "wait" waits once the call "fail" has ended the server, which leaves a log to
+// replay.
+class ReplayMonitorTest : public MonitorTest {
+ protected:
+  ReplayMonitorTest() {
+    other_ = [this](std::string_view call) -> std::string {
+      if (call == "wait") Eventually([this] { return !is_held_; });
+      if (call == "wait") return "done";
+      if (std::exchange(has_failed_, true)) return "well";
+      is_held_ = true;
+      throw std::runtime_error("failed on request");
+    };
+  }
+  ~ReplayMonitorTest() override {
+    is_held_ = false;
+    hosts_.clear();
+  }
+  static Future<std::string> CallAndFail(Client& client) {
+    for (const char* call : {"add", "wait", "add", "add"}) EXPECT_TRUE(client.Call(call).get());
+    return client.Call("fail");
+  }
+
+  static constexpr const char* kProgress = "it has replayed its log up to slot ";
+  std::atomic<bool> is_held_ = false;
+  bool has_failed_ = false;
+};
+
+TEST_F(ReplayMonitorTest, AServiceShowsHowFarItHasReplayed) {
+  Found("a");
+  const Future<std::string> failed = CallAndFail(*services_['a']);
+  EXPECT_FALSE(services_['a']->Wait().ok());
+  services_.clear();
+  EXPECT_FALSE(failed.get());
+  std::jthread starter([this] { Start('a'); });
+  EXPECT_TRUE(Shows("/readyz", kProgress));
+  EXPECT_TRUE(Says(Get("/livez"), "200 OK"));
+  EXPECT_TRUE(Says(Get("/metrics"), "\nquorate_ready 0"));
+  is_held_ = false;
+  starter.join();
+  EXPECT_TRUE(Shows("/readyz", "200 OK"));
+}
+
+TEST_F(ReplayMonitorTest, AHostShowsHowFarAGroupHasReplayed) {
+  Create({"one"}, "a");
+  const auto client = *Client::Make(ClientFor("one"));
+  const Future<std::string> failed = CallAndFail(*client);
+  EXPECT_TRUE(Shows("/readyz?group=one", kProgress));
+  EXPECT_TRUE(Says(Get("/readyz"), kProgress));
+  EXPECT_TRUE(Says(HostOf('a').verdicts()["one"].reason, kProgress));
+  is_held_ = false;
+  EXPECT_TRUE(failed.get());
+  EXPECT_TRUE(Shows("/readyz", "200 OK"));
+}
+
 TEST_F(MonitorTest, RefusesAllButItsFewRequests) {
   HostOf('a');
   EXPECT_TRUE(Says(Get("/"), " 404 "));
