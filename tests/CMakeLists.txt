@@ -584,25 +584,44 @@ endif()
 
 # The servers of each release beside this build's.
 if(QUORATE_PROGRAMS)
-  set(releases 0.1 0.2 0.3 0.4 0.5)
+  set(releases 0.1 0.2 0.3 0.4 0.5 0.6)
   set(commits b7fad76822e1d18905187600786f3d34a5019d29 51a09808393d1495a7668f75aef2ed38ca34ad63
     4077156eaaa7c04b582307ca056dca01de161215 9cb2be6241b099ec97ec6f38bb7453290c926651
-    cad0bf3f5218dfac8955e21b2b33f89773c2f2b1)
+    cad0bf3f5218dfac8955e21b2b33f89773c2f2b1 82e0f7674ee1ee3c93e734981db092293935bd0a)
   foreach(release commit IN ZIP_LISTS releases commits)
     set(name ReleasedServersTest.AClusterIsUpgradedNodeByNode/${release})
     add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/released_servers_test
       ${commit} $<TARGET_FILE_DIR:lockd> ${CMAKE_CURRENT_BINARY_DIR}/released-${release})
-    set_tests_properties(${name} PROPERTIES LABELS install SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+    set_tests_properties(${name} PROPERTIES LABELS install SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1
+      RESOURCE_LOCK released-${release})
   endforeach()
 
   add_executable(upgraded embed/upgraded.cc)
   target_link_libraries(upgraded PRIVATE quorate::service SQLite::SQLite3)
   add_dependencies(quorate_tests upgraded)
-  list(GET commits -1 last_release)
-  add_test(NAME EmbedTest.U1_ProgramsAreUpgradedServerByServer COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/upgrade_test
-    ${last_release} $<TARGET_FILE:upgraded> ${CMAKE_CURRENT_BINARY_DIR}/released-0.5)
-  set_tests_properties(EmbedTest.U1_ProgramsAreUpgradedServerByServer PROPERTIES
-    LABELS install SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+  foreach(release commit IN ZIP_LISTS releases commits)
+    if(release VERSION_LESS 0.5)
+      continue()
+    endif()
+    set(name EmbedTest.U1_ProgramsAreUpgradedServerByServer/${release})
+    add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/upgrade_test
+      ${release} ${commit} $<TARGET_FILE:upgraded> ${CMAKE_CURRENT_BINARY_DIR}/released-${release})
+    set_tests_properties(${name} PROPERTIES LABELS install SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1
+      RESOURCE_LOCK released-${release})
+  endforeach()
+
+  # The programs of the last release's manual, alone and in a rolling upgrade.
+  list(GET releases -1 release)
+  list(GET commits -1 commit)
+  set(frozen ${CMAKE_CURRENT_SOURCE_DIR}/embed/released_programs_test
+    ${release} ${prefix} ${CMAKE_CURRENT_BINARY_DIR}/released-${release})
+  set(alone ReleaseTest.TheProgramsOfItsManualCompileAndRun/${release})
+  set(rolling ReleaseTest.U1_TheProgramsOfItsManualAreUpgradedServerByServer/${release})
+  add_test(NAME ${alone} COMMAND ${frozen})
+  add_test(NAME ${rolling} COMMAND ${frozen} ${commit})
+  set_tests_properties(${alone} ${rolling} PROPERTIES LABELS install FIXTURES_REQUIRED installed SKIP_RETURN_CODE 77
+    ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}" RESOURCE_LOCK released-${release})
+  set_property(TEST ${alone} APPEND PROPERTY LABELS promises)
 
   # release_fixtures(<release> <what its history has>): what write_fixtures has written.
   function(release_fixtures release history)
@@ -618,6 +637,7 @@ if(QUORATE_PROGRAMS)
   release_fixtures(0.3 "17 calls, 4 beliefs")
   release_fixtures(0.4 "9 calls, 1 beliefs")
   release_fixtures(0.5 "9 calls, 1 beliefs")
+  release_fixtures(0.6 "8 calls, 1 beliefs")
 endif()
 
 # Of the last commit, as a user would get it.

@@ -137,7 +137,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     env:
-      LAST_RELEASE: cad0bf3f5218dfac8955e21b2b33f89773c2f2b1  # 0.5
+      LAST_RELEASE: 82e0f7674ee1ee3c93e734981db092293935bd0a  # 0.6
     defaults:
       run:
         shell: bash  # with pipefail

@@ -27,16 +27,22 @@ def unpack(commit: str, scratch: str) -> str:
     return source
 
 
-def build_against(commit: str, program: str, scratch: str, optimization: str) -> str:
-    """Compiles one source file with the library of a release from 0.5 on, and returns the program."""
+def install(commit: str, scratch: str, optimization: str) -> str:
+    """Builds the library `service` of a release from 0.5 on, and returns the prefix of its installation."""
     source, build = unpack(commit, scratch), os.path.join(scratch, f"library-{commit[:7]}{optimization}")
     run(["cmake", "-S", source, "-B", build, "-G", "Ninja", "-DQUORATE_COMPONENTS=service",
          "-DQUORATE_UNITY=ON", "-DQUORATE_TESTS=OFF", "-DCMAKE_BUILD_TYPE=None",
          f"-DCMAKE_CXX_FLAGS={optimization}", f"-DCMAKE_INSTALL_PREFIX={build}/prefix",
          "-DCMAKE_INSTALL_LIBDIR=lib"])
     run(["cmake", "--build", build, "-j", str(os.cpu_count() or 2), "--target", "install"])
-    flags = run(["pkg-config", f"--with-path={build}/prefix/lib/pkgconfig", "--cflags", "--libs",
+    return f"{build}/prefix"
+
+
+def build_against(commit: str, program: str, scratch: str, optimization: str) -> str:
+    """Compiles one source file with that library, and returns the program."""
+    prefix = install(commit, scratch, optimization)
+    flags = run(["pkg-config", f"--with-path={prefix}/lib/pkgconfig", "--cflags", "--libs",
                  "quorate-service", "sqlite3"])
-    built = os.path.join(build, os.path.basename(program).removesuffix(".cc"))
+    built = os.path.join(os.path.dirname(prefix), os.path.basename(program).removesuffix(".cc"))
     run(["c++", "-std=c++20", optimization, program, "-o", built, *shlex.split(flags)])
     return built

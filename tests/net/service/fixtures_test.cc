@@ -158,7 +158,7 @@ TEST_P(ReleaseTest, TheBackupOfItsMachineOnSqliteOpensWhole) {
             (Texts{"mail 1 one", "mail 2 two"}));
 }
 
-INSTANTIATE_TEST_SUITE_P(Releases, ReleaseTest, testing::Values("0.3", "0.4", "0.5"));
+INSTANTIATE_TEST_SUITE_P(Releases, ReleaseTest, testing::Values("0.3", "0.4", "0.5", "0.6"));
 
 // The machine of the example shards.
 struct Counters {
@@ -191,7 +191,7 @@ TEST_P(HostOfReleaseTest, ItsDirectoryOpensWholeAndGoesOn) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Releases, HostOfReleaseTest, testing::Values("0.4", "0.5"));
+INSTANTIATE_TEST_SUITE_P(Releases, HostOfReleaseTest, testing::Values("0.4", "0.5", "0.6"));
 
 // The same counters, of a host that was killed. All calls are in its journal.
 TEST_F(ServiceFixturesTest, TheJournalOfAHostIsReplayed) {
