@@ -331,7 +331,7 @@ bool Node::Apply(Output& output) {
   detail::OwnMachine machine = backlog_.summary();
   if (owner != nullptr) machine.busy_since = owner->busy_since();
   replica_->OnBacklog(machine);
-  replica_->OnApplied(backlog_.IsRestoring() ? ReplyCheck{} : applier_.replies());
+  replica_->OnApplied(backlog_.IsRestoring() ? detail::OwnReplies{} : applier_.replies());
   return stepped || has_applied;
 }
 

@@ -157,10 +157,12 @@ class Node final : public StorageEvents {
     if (TakesInput()) replica_->SaveForStop(now);
   }
   [[nodiscard]] bool HasSavedForStop() const {
-    return replica_->HasSavedForStop() && !backlog_.HasWork() && durable_ >= issued_;
+    return replica_->HasSavedForStop() && !backlog_.HasWork() && IsAllDurable();
   }
   // The last command that was applied, and the digest of all replies up to there.
-  [[nodiscard]] ReplyCheck replies() const { return applier_.replies(); }
+  [[nodiscard]] ReplyCheck replies() const {
+    return {applier_.replies().index, applier_.replies().digest};
+  }
   // [U2] Before Start: what an earlier run has had there. If the replies come out otherwise, the
   // node fails with `refusal`.
   void ExpectReplies(const ReplyCheck& earlier, Status refusal) {
@@ -187,6 +189,7 @@ class Node final : public StorageEvents {
   [[nodiscard]] bool failed() const { return failure_.has_value(); }
   // Everything up to here is on this node's disk.
   [[nodiscard]] PersistSeq durable() const { return durable_; }
+  [[nodiscard]] bool IsAllDurable() const { return durable_ >= issued_; }
   // The state machine has had all commands up to this slot.
   [[nodiscard]] Slot applied() const { return applier_.applied(); }
   [[nodiscard]] BacklogStatus backlog() const { return backlog_.status(now_); }

@@ -1,6 +1,7 @@
 #include "paxos/reply_checks.h"
 
 #include <algorithm>
+#include <set>
 
 #include "paxos/core/quorum.h"
 
@@ -20,7 +21,7 @@ bool ReplyChecks::Comparison::Backs(NodeId node, std::uint32_t digest) const {
 void ReplyChecks::OnCheck(NodeId node, const ReplyCheck& check, Origin origin) {
   Comparison& comparison = checks_.try_emplace(checks_.end(), check.index)->second;
   comparison.replies[node] = {check.replies, origin.has_own_program};
-  if (origin.leads && comparison.leader == NodeId{}) comparison.leader = node;
+  if (origin.leader != NodeId{}) comparison.leader = origin.leader;
   has_differed_ = has_differed_ || comparison.Differs();
   if (checks_.size() > kChecksMax) checks_.erase(checks_.begin());
 }
@@ -40,9 +41,11 @@ std::optional<CommandIndex> ReplyChecks::WhereAstray(const Membership& voters) c
   return std::nullopt;
 }
 
-// A digest covers all earlier replies, so a later agreement ends a dispute.
+// A digest covers all earlier replies, so a later agreement ends a dispute. And a node that
+// has differed from an earlier leader has no say when it leads.
 ReplyChecks::Finding ReplyChecks::Judge(const Membership& voters) const {
   Finding finding = Finding::kRight;
+  std::set<NodeId> discredited;
   for (const auto& check : checks_) {
     const Comparison& comparison = check.second;
     const auto own = comparison.replies.find(self_);
@@ -52,10 +55,12 @@ ReplyChecks::Finding ReplyChecks::Judge(const Membership& voters) const {
       return backs(node) || !comparison.replies.contains(node);
     };
     const auto told = comparison.replies.find(comparison.leader);
-    if (told == comparison.replies.end()) {
+    if (told == comparison.replies.end() || discredited.contains(comparison.leader)) {
       if (voters.HasQuorum(backs)) finding = Finding::kRight;
     } else if (told->second.digest == own->second.digest) {
       finding = Finding::kRight;
+      for (const auto& [node, replied] : comparison.replies)
+        if (replied.digest != own->second.digest) discredited.insert(node);
     } else if (!told->second.has_own_program || !voters.HasQuorum(may_back)) {
       return Finding::kWrong;
     } else {

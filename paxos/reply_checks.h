@@ -51,10 +51,9 @@ class ReplyDigest {
 
 class ReplyChecks {
  public:
-  // What is known of a node when its check arrives.
   struct Origin {
-    bool leads = false;
     bool has_own_program = true;
+    NodeId leader{};  // that has proposed the command, and so has answered it; 0: not known
   };
   // What the checks say of this node's replies.
   enum class Finding : std::uint8_t {
@@ -106,7 +105,7 @@ class ReplyChecks {
   };
   struct Comparison {
     std::map<NodeId, Replied> replies{};
-    NodeId leader{};  // the first that was heard of; 0: none
+    NodeId leader{};  // 0: not known
 
     [[nodiscard]] bool Differs() const;
     // Whether `node` has replied so, with this node's program.

@@ -10,6 +10,7 @@
 #include "sim/world/forked_run.h"
 #include "sim/world/hash.h"
 #include "sim/world/hung_disk_run.h"
+#include "sim/world/kept_run.h"
 #include "sim/world/lost_end_run.h"
 #include "sim/world/outvoted_run.h"
 #include "sim/world/split_votes_run.h"
@@ -218,7 +219,10 @@ void LedgerWorkload::Conclude() {
   }
   PAXOS_CHECK("INV-7", places.empty(), places);
   if (cluster_->swarm().classes.Has(FaultClass::kRollback)) detail::RunFork(cluster_->swarm());
-  if (cluster_->swarm().classes.Has(FaultClass::kSnapshots)) detail::RunOutvoted(cluster_->swarm());
+  if (cluster_->swarm().classes.Has(FaultClass::kSnapshots)) {
+    detail::RunOutvoted(cluster_->swarm());
+    detail::RunKept(cluster_->swarm());
+  }
   if (cluster_->swarm().classes.Has(FaultClass::kDiskStall)) {
     detail::RunBesideDoubt(cluster_->swarm());
     detail::RunWithHungDisks(cluster_->swarm());

@@ -19,6 +19,7 @@ ApplyContext ContextOf(const Delivery& delivery, std::size_t place) {
 void Applier::GoOnBehind(const SnapshotInfo& snapshot) {
   applied_ = snapshot.mark;
   last_index_ = snapshot.position.last_index;
+  leader_ = {};
   reply_digest_ = ReplyDigest(snapshot.replies);
   events_.OnRestored(snapshot);
 }
@@ -43,6 +44,13 @@ bool Applier::ApplyAndReport(Replica& replica, Backlog& backlog) {
 bool Applier::ApplyRestOf(Replica& replica, const Delivery& delivery, Backlog* backlog) {
   if (HasFailed()) return false;
   PAXOS_CHECK("K3", delivery.slot == applied_.next(), delivery.slot, applied_);  // a failure stays
+  // [C5] A leader's last replies are compared before those of the next one, which would count then.
+  const NodeId leader = delivery.entry->first_ballot.node;
+  if (leader != leader_ && leader_ != NodeId{} && delivery.standing == EntryStanding::kInForce) {
+    if (has_replayed_ && delivery.levels.core >= kTermsLevel && compared_ != last_index_)
+      replica.OnReplies(replies());
+    compared_ = last_index_;
+  }
   for (const std::size_t count = CommandsOf(delivery).size(); begun_ < count; ++begun_) {
     Applied* const ready = owner_ != nullptr ? owner_->TakeApplied() : nullptr;
     if (owner_ != nullptr ? ready == nullptr : IsSliceOver()) return false;
@@ -52,6 +60,7 @@ bool Applier::ApplyRestOf(Replica& replica, const Delivery& delivery, Backlog* b
     if (HasFailed()) return false;  // [K3]
     reply_digest_.Add(applied);
     last_index_ = context.index;
+    leader_ = leader;
     has_other_replies_ = last_index_ == expected_.index && reply_digest_ != expected_.digest;
     if (has_other_replies_) return false;  // [U2]
     if (has_replayed_ && replica.reply_checks().IsCompared(context.index))

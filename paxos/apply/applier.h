@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "paxos/apply/backlog.h"
+#include "paxos/compare/divergence.h"
 #include "paxos/output.h"
 #include "paxos/reply_checks.h"
 #include "paxos/state_machine.h"
@@ -83,8 +84,7 @@ class Applier {
   // The state machine reflects everything up to here, and the digest covers all that it replied.
   [[nodiscard]] Slot applied() const { return applied_; }
   [[nodiscard]] const ReplyDigest& reply_digest() const { return reply_digest_; }
-  // The last command that was applied, with that digest.
-  [[nodiscard]] ReplyCheck replies() const { return {last_index_, reply_digest_.value()}; }
+  [[nodiscard]] OwnReplies replies() const { return {last_index_, reply_digest_.value(), leader_}; }
 
  private:
   struct Reply {
@@ -116,6 +116,8 @@ class Applier {
   Slot applied_;
   std::size_t begun_ = 0;  // so many commands of the next slot are applied too
   CommandIndex last_index_;
+  NodeId leader_;          // that has proposed that command
+  CommandIndex compared_;  // last, for a change of leader
   ReplyDigest reply_digest_;
   Expected expected_;
   bool has_other_replies_ = false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 namespace paxos::detail {
 namespace {
@@ -26,21 +27,29 @@ NodeId LeaderIn(const ReplicaView& view) {
 
 void Divergence::OnReplies(const ReplicaView& view, const LogChecks& peers, Outbox& outbox,
                            NodeId from, const ReplyCheck& check) {
+  Compare(view, outbox, from, check, {.has_own_program = RunsOwnProgram(view, peers, from)});
+}
+
+// A marked node serves nothing, so it need not end, and can still be given another state.
+void Divergence::Compare(const ReplicaView& view, Outbox& outbox, NodeId node,
+                         const ReplyCheck& check, ReplyChecks::Origin origin) {
   if (IsKeeping(view.now) || check.index < view.learner.position().kept_from) return;
-  replies_.OnCheck(
-      from, check,
-      {.leads = from == LeaderIn(view), .has_own_program = RunsOwnProgram(view, peers, from)});
-  if (!replies_.has_differed() || view.learner.AwaitsKeptState()) return;
+  replies_.OnCheck(node, check, origin);
+  if (!replies_.has_differed() || is_marked_ || view.learner.AwaitsKeptState()) return;
   if (const auto since = replies_.WhereAstray(view.voters())) outbox.ReportDivergence(*since);
   const ReplyChecks::Finding finding = replies_.Judge(view.voters());
   is_disputed_ = finding == ReplyChecks::Finding::kDisputed;
-  if (finding == ReplyChecks::Finding::kWrong) is_marked_ = true;
+  if (finding == ReplyChecks::Finding::kWrong) Mark(view);
+}
+
+void Divergence::Mark(const ReplicaView& view) {
+  if (!std::exchange(is_marked_, true)) marked_at_ = view.learner.delivered();
 }
 
 // Another program may write an equal state in other bytes, so its checksum proves no difference.
 // Peers that differ are no part of a majority.
-void Divergence::OnStates(const ReplicaView& view, const LogChecks& peers, const ComparedState& own,
-                          Saved saved) {
+void Divergence::OnStates(const ReplicaView& view, const LogChecks& peers,
+                          const ComparedState& own) {
   if (IsKeeping(view.now) || own.slot <= kept_at_) return;
   const Membership& voters = view.voters();
   const auto state_of = [&](NodeId node) {
@@ -55,14 +64,13 @@ void Divergence::OnStates(const ReplicaView& view, const LogChecks& peers, const
       return state_of(node) == state && (node == view.self() || !view.differing.contains(node));
     };
     if (!has_saved(voter) || !voters.HasQuorum(agrees)) continue;
-    if (state != own) {
-      is_marked_ = is_marked_ || voters.HasQuorum([&](NodeId node) {
-        return agrees(node) && RunsOwnProgram(view, peers, node);
-      });
-    } else if (saved == Saved::kByThisProcess &&
-               replies_.Judge(voters) != ReplyChecks::Finding::kWrong) {
+    const auto outvotes = [&](NodeId node) {
+      return agrees(node) && RunsOwnProgram(view, peers, node);
+    };
+    if (state != own && voters.HasQuorum(outvotes)) Mark(view);
+    if (state == own && own.slot > marked_at_ &&
+        replies_.Judge(voters) != ReplyChecks::Finding::kWrong)
       is_marked_ = false;
-    }
     return;
   }
   // No state has a majority. That is also how a state looks whose bytes are not canonical, and only
@@ -70,7 +78,7 @@ void Divergence::OnStates(const ReplicaView& view, const LogChecks& peers, const
   const NodeId leader = LeaderIn(view);
   if (view.options.program.shapes != 0 && std::ranges::all_of(voters.voters(), has_saved) &&
       has_saved(leader) && state_of(leader) != own && RunsOwnProgram(view, peers, leader))
-    is_marked_ = true;
+    Mark(view);
 }
 
 void Divergence::Keep(const ReplicaView& view, std::uint64_t token) {
@@ -78,16 +86,11 @@ void Divergence::Keep(const ReplicaView& view, std::uint64_t token) {
   if (is_done) return;
   token_ = token;
   keeps_until_ = view.now + kKeepingAfterRequest;
-  Clear();
 }
 
 void Divergence::OnKept(const ReplicaView& view, NodeId by) {
   if (by == view.self()) keeps_until_ = Instant::min();
   kept_at_ = view.learner.delivered();
-  Clear();
-}
-
-void Divergence::Clear() {
   is_marked_ = is_disputed_ = false;
   replies_.Forget();
 }

@@ -19,34 +19,44 @@
 
 namespace paxos::detail {
 
+// The last command that a node has applied.
+struct OwnReplies {
+  CommandIndex index{};
+  std::uint32_t digest = 0;  // of all replies up to there
+  NodeId leader{};           // that has proposed it; 0: not known
+  friend bool operator==(const OwnReplies&, const OwnReplies&) = default;
+  friend PAXOS_SERIALIZE(OwnReplies, index, digest, leader);
+};
+
 class Divergence {
  public:
   Divergence(const ReplicaOptions& options, const DurableState& durable)
-      : replies_(options), is_marked_(durable.differs) {}
+      : replies_(options), is_marked_(durable.differs), marked_at_(durable.chosen_prefix) {}
 
   // It differs for good, and its disk must say so.
   [[nodiscard]] bool is_marked() const { return is_marked_; }
-  [[nodiscard]] bool Differs() const { return is_marked_ || is_disputed_; }
+  [[nodiscard]] bool Differs(Instant now) const {
+    return (is_marked_ || is_disputed_) && !IsKeeping(now);
+  }
   [[nodiscard]] const ReplyChecks& replies() const { return replies_; }
 
-  // The last command that the state machine has applied, with the digest of all replies.
-  void OnApplied(const ReplyCheck& own) { applied_ = {own.index, own.replies}; }
+  void OnApplied(const OwnReplies& own) { applied_ = own; }
   // What peers are told of that. A marked node must not outvote the one that it has given way to,
   // as it would after that one has got its program. And a peer that has yet to reach a KeepCommand
   // must not be judged by the kept state.
-  [[nodiscard]] ReplyCheck applied(const ReplicaView& view) const {
-    const bool counts = !is_marked_ && applied_.first >= view.learner.position().kept_from;
-    return counts ? ReplyCheck{applied_.first, applied_.second} : ReplyCheck{};
+  [[nodiscard]] OwnReplies applied(const ReplicaView& view) const {
+    const bool counts = !is_marked_ && applied_.index >= view.learner.position().kept_from;
+    return counts ? applied_ : OwnReplies{};
   }
 
-  // What `from`, perhaps this node, has replied. Reports to `outbox` if this node must end.
+  // What this node and a peer have replied. Both report to `outbox` if this node must end.
+  void OnReplies(const ReplicaView& view, Outbox& outbox, const OwnReplies& own) {
+    Compare(view, outbox, view.self(), {own.index, own.digest}, {.leader = own.leader});
+  }
   void OnReplies(const ReplicaView& view, const LogChecks& peers, Outbox& outbox, NodeId from,
                  const ReplyCheck& check);
-  // `own` is what this node has saved for a comparison. Only a comparison that this process has
-  // taken part in may clear the mark, since an earlier one may be older than the mark.
-  enum class Saved : std::uint8_t { kByThisProcess, kEarlier };
-  void OnStates(const ReplicaView& view, const LogChecks& peers, const ComparedState& own,
-                Saved saved);
+  // `own` is what this node has saved for a comparison.
+  void OnStates(const ReplicaView& view, const LogChecks& peers, const ComparedState& own);
 
   // ---- keeping one state
   // The operator's request, which is repeated with the same `token` until it is done.
@@ -65,16 +75,19 @@ class Divergence {
   friend void serialize(Archive& ar, Divergence& d, unsigned /*version*/) {
     ar& Named("replies", d.replies_) & Named("applied", d.applied_) &
         Named("is_marked", d.is_marked_) & Named("is_disputed", d.is_disputed_) &
-        Named("token", d.token_) & Named("keeps_until", d.keeps_until_) &
-        Named("kept_at", d.kept_at_);
+        Named("marked_at", d.marked_at_) & Named("token", d.token_) &
+        Named("keeps_until", d.keeps_until_) & Named("kept_at", d.kept_at_);
   }
 
  private:
-  void Clear();
+  void Compare(const ReplicaView& view, Outbox& outbox, NodeId node, const ReplyCheck& check,
+               ReplyChecks::Origin origin);
+  void Mark(const ReplicaView& view);
 
   ReplyChecks replies_;
-  std::pair<CommandIndex, std::uint32_t> applied_{};
+  OwnReplies applied_;
   bool is_marked_;
+  Slot marked_at_;  // or before. Only a later comparison of states clears the mark
   bool is_disputed_ = false;
   std::uint64_t token_ = 0;  // of the last request to keep this state
   Instant keeps_until_ = Instant::min();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 namespace paxos::detail {
@@ -107,6 +108,8 @@ void LogChecks::On(const ReplicaView& view, NodeId from, const LogCheck& check) 
   Heard& heard = heard_[from];
   heard.prefix = std::max(heard.prefix, check.prefix);
   if (check.position.levels.core >= kTermsLevel) heard.program = check.program;
+  // [C4] The checksum of an earlier program must not be taken for one of this.
+  if (std::exchange(heard.build, check.program.build) != check.program.build) heard.state = {};
   ComparedState& state = heard.state;
   const bool has_restarted = check.state.slot < state.slot && state.slot <= check.prefix;
   if (has_restarted) state.step = std::max(state.step, ComparedState::Step::kSkipped);

@@ -63,8 +63,9 @@ class LogChecks {
     Slot prefix{};
     ComparedState state{};
     std::optional<ProgramId> program{};
+    std::uint32_t build = 0;  // of the last program, also while it is not connected
     friend bool operator==(const Heard&, const Heard&) = default;
-    friend PAXOS_SERIALIZE(Heard, prefix, state, program);
+    friend PAXOS_SERIALIZE(Heard, prefix, state, program, build);
   };
 
   // The group is on trunks, and all its logs are equal and stand still.

@@ -39,8 +39,6 @@ bool IsForStateMachine(const Entry& entry) {
 }
 
 EntryStanding LogPosition::Pass(const Entry& entry) {
-  // [C5] Nodes wait for a snapshot at this entry before they can know whether it is void.
-  if (detail::IsKeep(entry)) kept_from = last_index.next();
   if (entry.first_ballot < last_first_ballot) return EntryStanding::kVoid;  // [V1]
   last_first_ballot = entry.first_ballot;
   log_time = std::max(log_time, entry.log_time);  // [T1] the running maximum
@@ -48,6 +46,7 @@ EntryStanding LogPosition::Pass(const Entry& entry) {
     levels = Higher(levels, *to);                                                    // [U1]
     if (!instance.HasId()) instance = detail::InstanceOf(entry).value_or(instance);  // [N3]
   }
+  if (detail::IsKeep(entry)) kept_from = last_index.next();  // [C5]
   if (IsForStateMachine(entry)) last_index = last_index + entry.commands.size();
   if (levels.core >= kComparingLevel) digest = DigestBehind(*this, entry);
   return EntryStanding::kInForce;

@@ -130,8 +130,9 @@ Output Replica::TakeOutput() {
   }
   if (!is_removed()) fetcher_.Fetch(view(), outbox_);
   if (log_.IsOfMachineOnDisk()) fetcher_.RemindSender(view(), outbox_);
+  const detail::OwnReplies replies = divergence_.applied(view());
   if (peers_.AreMet(now_) && !is_removed())
-    log_checks_.SendIfDue(view(), outbox_, log_.compared(), divergence_.applied(view()));
+    log_checks_.SendIfDue(view(), outbox_, log_.compared(), {replies.index, replies.digest});
   if (MaySaveState()) {
     OnForgotten(log_.CutDamageIfCovered(view(), outbox_));
     log_.TakeSnapshotIfDue(view(), outbox_);
@@ -208,6 +209,9 @@ void Replica::On(NodeId from, const Accept& message) {
   if (machine_.IsFull(options_)) return;
   TakePostponedMark();
   if (is_removed() || outbox_.disk().IsFarBehind() || IgnoresBallot(message.ballot)) return;
+  // [U2] Without further votes, it can learn each slot that was acknowledged with its help.
+  if (stopping_ != Stopping::kNo && from != options_.self)
+    return OnMark(message.ballot, message.chosen_prefix, from);
   Acceptor::Answer answer = acceptor_.OnAccept(message, learner_.prefix());
   if (std::holds_alternative<Accepted>(answer.reply)) upgrade_.Note(*message.entry);
   const bool is_refused = acceptor_.HasPromisedAbove(message.ballot);
@@ -256,12 +260,11 @@ void Replica::On(NodeId from, const Accepted& message) {
 // stored it already, and is then applied, and its callers are told.
 bool Replica::Learn(Slot slot, const SharedEntry& entry) {
   upgrade_.Note(*entry);
-  if (const NodeId keeper = entry->first_ballot.node;
-      detail::IsKeep(*entry) && keeper != options_.self && !divergence_.IsKeeping(now_)) {  // [C5]
+  if (IsBarredBy(*entry)) {
     if (learner_.barrier() == slot) return false;
     learner_.BarAt(slot);
     FollowDivergence();
-    fetcher_.Want(slot, keeper);
+    fetcher_.Want(slot, entry->first_ballot.node);
     return false;
   }
   const std::uint64_t version = configurations().newest().version;
@@ -281,9 +284,10 @@ bool Replica::Learn(Slot slot, const SharedEntry& entry) {
     log_.OnDelivered(delivery.slot, *delivery.entry);
     if (delivery.slot == learner_.comparison().mark)
       log_.OnComparison(view(), outbox_, MaySaveState() && !fetcher_.IsPulling());
-    if (detail::IsKeep(*delivery.entry)) {
+    if (detail::IsKeep(*delivery.entry) && delivery.standing == EntryStanding::kInForce) {
       divergence_.OnKept(view(), delivery.entry->first_ballot.node);
       if (IsLeading()) leadership_->has_proposed_keep = false;
+      log_checks_.SetOwnDifference(options_.self, false);
     }
     outbox_.Apply(std::move(delivery));
   }
@@ -294,6 +298,12 @@ bool Replica::Learn(Slot slot, const SharedEntry& entry) {
   if (configurations().newest().version != version) OnMembersChanged();
   AnswerReadsUpToPrefix();
   return true;
+}
+
+// [C5] A void entry bars nobody [V1].
+bool Replica::IsBarredBy(const Entry& entry) const {
+  return detail::IsKeep(entry) && entry.first_ballot >= learner_.position().last_first_ballot &&
+         entry.first_ballot.node != options_.self && !divergence_.IsKeeping(now_);
 }
 
 // [C1] A mark speaks of the leader's own ballot: only what was accepted in that ballot is known to
@@ -669,6 +679,7 @@ void Replica::StepDown() {
 void Replica::OnTime(Instant now) {
   Advance(now);
   if (IsSavingForStop()) return;
+  FollowDivergence();  // an operator may have given up
   if (IsPostponedMarkDue()) TakePostponedMark();
   if (now_ >= NextGiveUp()) {
     if (now_ >= handover_.until()) handover_ = {};
@@ -1009,7 +1020,7 @@ bool Replica::IsSettled() const {
 }
 
 bool Replica::HasSavedForStop() const {
-  return IsSavingForStop() && !(MaySaveState() && log_.HasUnsavedCommands(view()));
+  return IsSavingForStop() && !log_.HasUnsavedCommands(view());
 }
 
 // ---- comparing states and replies -----------------------------------------------------------
@@ -1026,11 +1037,13 @@ void Replica::ProposeComparison() {
 }
 
 // Programs below the level do not know the message [U1]. A marked node has no say any more.
-void Replica::OnReplies(const ReplyCheck& own) {
+void Replica::OnReplies(const detail::OwnReplies& own) {
   if (view().level() < kSnapshotLevel) return;
   for (const NodeId member : everyone().voters())
-    if (member != options_.self && !divergence_.is_marked()) outbox_.Send(member, own);
-  On(options_.self, own);
+    if (member != options_.self && !divergence_.is_marked())
+      outbox_.Send(member, ReplyCheck{own.index, own.digest});
+  divergence_.OnReplies(view(), outbox_, own);
+  FollowDivergence();
 }
 
 void Replica::On(NodeId from, const ReplyCheck& message) {
@@ -1052,25 +1065,22 @@ void Replica::On(NodeId from, const detail::LogCheck& check) {
     forwarded_reads_.OnPeerHeard(view(), from);
   }
   // [C5] With few commands, nodes are mostly equally far, and so are compared each second.
-  if (const ReplyCheck own = divergence_.applied(view());
+  if (const detail::OwnReplies own = divergence_.applied(view());
       own.index == check.applied && own.index != CommandIndex{}) {
     divergence_.OnReplies(view(), log_checks_, outbox_, from, {check.applied, check.replies});
-    divergence_.OnReplies(view(), log_checks_, outbox_, options_.self, own);
+    divergence_.OnReplies(view(), outbox_, own);
   }
   JudgeState(check.state.slot);
 }
 
 void Replica::JudgeState(Slot compared) {
-  using enum detail::Divergence::Saved;
-  if (const auto own = log_.SavedAt(compared))
-    divergence_.OnStates(view(), log_checks_, *own,
-                         log_.compared() == *own ? kByThisProcess : kEarlier);
+  if (const auto own = log_.SavedAt(compared)) divergence_.OnStates(view(), log_checks_, *own);
   FollowDivergence();
 }
 
 // [C5] A node in doubt takes a ballot to recover, and not to lead [N2].
 void Replica::FollowDivergence() {
-  const bool differs = divergence_.Differs() || learner_.AwaitsKeptState();
+  const bool differs = divergence_.Differs(now_) || learner_.AwaitsKeptState();
   log_checks_.SetOwnDifference(options_.self, differs);
   if (differs && !proposer_.IsIdle() && !doubt_) StepDown();
 }

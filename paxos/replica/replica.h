@@ -111,9 +111,9 @@ class Replica {
   void CompareStates(Slot since);
   // The state machine has replied so much up to there (reply_checks.h). For the commands at which
   // reply_checks() compares; not in a replay.
-  void OnReplies(const ReplyCheck& own);
+  void OnReplies(const detail::OwnReplies& own);
   // The same for the last command that was applied, at the end of each turn.
-  void OnApplied(const ReplyCheck& own) { divergence_.OnApplied(own); }
+  void OnApplied(const detail::OwnReplies& own) { divergence_.OnApplied(own); }
   // [C5] All members go on with this node's state. It needs no leader. Ask again with the same
   // `token`, which is not 0, until it is done or refused.
   ChangeAnswer KeepState(Instant now, std::uint64_t token);
@@ -269,6 +269,7 @@ class Replica {
   // ---- learning
   // False: this node cannot get past the entry without a snapshot [C5].
   bool Learn(Slot slot, const SharedEntry& entry);
+  [[nodiscard]] bool IsBarredBy(const Entry& entry) const;
   // A leader's word that everything up to `mark` is chosen [C1].
   void OnMark(const Ballot& ballot, Slot mark, NodeId leader);
   [[nodiscard]] bool IsLongToApply(Slot mark) const;

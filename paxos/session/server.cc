@@ -201,6 +201,7 @@ void SessionServer::Drain(Instant now) {
 // [T1] While log time stands still, waiting brings no Tick nearer, and a timer for it would spin.
 // Each heartbeat makes a turn, and so does the entry that starts the clock.
 Instant SessionServer::next_wakeup() const {
+  if (IsFounding()) return node_.next_wakeup();
   if (node_.IsMachineLent())
     return std::min(node_.next_wakeup(), IsLeading() ? keeper_.NextRenewalDue(now_) : kNever);
   const Instant duty = keeper_.NextWakeup(now_, LeaderLogTime(), sessions());
@@ -252,6 +253,7 @@ bool SessionServer::FinishEarlyReads() {
 // from one counter, so that an outcome names one or the other; a number that no command took is
 // skipped.
 void SessionServer::ProposeDuties() {
+  if (IsFounding()) return;
   keeper_.OnBacklog(node_.backlog().bytes);
   for (;;) {
     const ProposalId id(requests_.NextId().value());
@@ -437,6 +439,9 @@ void SessionServer::AnswerHeldBack() {
 
 void SessionServer::Answer(const Asker& asker, ServerAnswer&& answer) {
   if (asker.connection == ConnectionId{}) return;  // an orphan's
+  // [C5] A leader may find that out amid a slot, and its requests are given up only afterwards.
+  if (std::holds_alternative<EncodedResult>(answer) && node_.replica().Differs())
+    answer = NotLeader{};
   const bool is_early = std::holds_alternative<NotLeader>(answer) && IsHandingOver();
   if (is_early && held_back_.size() < held_back_max_) return held_back_.push_back(asker);
   events_.OnAnswer(asker, std::move(answer));

@@ -40,6 +40,7 @@ void Subscriptions::Answer(const Asker& asker, ReadEmitted read) {
   // [E1] A node that fails while its machine is lent has events beyond applied(). A page with those
   // would end before them, and the subscriber would get them again.
   if (calls_.node().failed()) return tell_(asker, NotLeader{});
+  if (calls_.node().replica().Differs()) return tell_(asker, NotLeader{});  // [C5]
   const KeptEvents& events = apply_.TryAccess().value().sessions.events();
   if (searched_bytes_ >= kEventSearchBytesPerTurn || !has_room_(asker.connection))
     return tell_(asker, RetryReason::kOverloaded);

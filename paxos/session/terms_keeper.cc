@@ -33,9 +33,10 @@ std::optional<Command> TermsKeeper::Follow(Instant now, const Terms& terms, Comm
   holds_level_ = terms.agreement && terms.agreement->holds_level;
   has_other_options_ = terms.agreement && terms.agreement->sessions != own_.sessions;
   is_established_ = lead == Lead::kEstablished;
-  if (is_founding_) FollowFounding(now, terms, applied);
-  if (levels().core < kTermsLevel) {  // only a backup can have brought terms
-    node_.LimitMachineLevel(holds_level_ ? 0 : UINT32_MAX);
+  if (is_founding_) FollowFounding(now, terms);
+  if (levels().core < kTermsLevel) {
+    // The core level rises first, so that the shapes and the time of day precede any migration.
+    node_.LimitMachineLevel(HasOlderMember() && !holds_level_ ? UINT32_MAX : 0);
     return std::nullopt;
   }
   if (!is_established_ || agreeing_) {
@@ -90,19 +91,23 @@ bool TermsKeeper::DoAllHave(std::uint32_t ProgramId::*part) const {
   });
 }
 
-void TermsKeeper::FollowFounding(Instant now, const Terms& terms, CommandIndex applied) {
+bool TermsKeeper::HasOlderMember() const {
   const Replica& replica = node_.replica();
+  return std::ranges::any_of(replica.configurations().everyone().voters(), [&](NodeId node) {
+    const std::optional<Levels> told = replica.upgrade().ToldBy(node);
+    return told && told->core < kTermsLevel;
+  });
+}
+
+// A cluster is new, or newly restored, if this process has found its log without an id [N3].
+void TermsKeeper::FollowFounding(Instant now, const Terms& terms) {
+  const Replica& replica = node_.replica();
+  if (!founding_end_) founding_end_ = replica.instance() == InstanceId{} ? kNever : now;
   if (founding_end_ == kNever && (replica.IsLeading() || replica.leader_hint()))
     founding_end_ = now + kTimeoutsOfFounding * replica.options().election_timeout_max;
-  const bool has_older_member =
-      std::ranges::any_of(replica.configurations().everyone().voters(), [&](NodeId node) {
-        const std::optional<Levels> told = replica.upgrade().ToldBy(node);
-        return told && told->core < kTermsLevel;
-      });
-  const bool has_terms = terms.agreement && levels().core >= kTermsLevel;
-  const bool has_served =
-      replica.instance() != InstanceId{} && applied != CommandIndex{} && !terms.clock;
-  is_founding_ = !has_terms && !has_served && !has_older_member && now < founding_end_;
+  const bool has_its_level = holds_level_ || levels().machine >= replica.options().levels.machine;
+  const bool is_done = terms.agreement && levels().core >= kTermsLevel && has_its_level;
+  is_founding_ = !is_done && !HasOlderMember() && now < *founding_end_;
 }
 
 std::optional<Command> TermsKeeper::CorrectClock(LogTime log_time) {
@@ -138,7 +143,7 @@ void TermsKeeper::OnRole() {
   agreeing_.reset();
   correcting_.reset();
   wanted_hold_.reset();
-  if (levels().core >= kTermsLevel) node_.LimitMachineLevel(0);
+  node_.LimitMachineLevel(0);
 }
 
 ChangeAnswer TermsKeeper::Hold(bool holds) {

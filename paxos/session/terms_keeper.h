@@ -46,8 +46,8 @@ class TermsKeeper {
   bool OnProposal(const Done& outcome, const Terms* terms);
   void OnRole();
 
-  // A new cluster is about to get its terms, so its first clients wait. They wait for only a few
-  // election time-outs, since the terms need all members.
+  // A new cluster is about to get its terms and its machine level, so its first clients wait. They
+  // wait for only a few election time-outs, since the terms need all members.
   [[nodiscard]] bool IsFounding() const { return is_founding_; }
 
   // The operator's request, to the leader. Ask again until it is done or refused.
@@ -58,7 +58,8 @@ class TermsKeeper {
   [[nodiscard]] bool has_other_options() const { return has_other_options_; }
 
  private:
-  void FollowFounding(Instant now, const Terms& terms, CommandIndex applied);
+  void FollowFounding(Instant now, const Terms& terms);
+  [[nodiscard]] bool HasOlderMember() const;
   [[nodiscard]] Agreement FirstAgreement(CommandIndex applied) const;
   [[nodiscard]] Agreement NextAgreement(Agreement agreed) const;
   [[nodiscard]] bool DoAllHave(std::uint32_t ProgramId::*part) const;
@@ -78,7 +79,7 @@ class TermsKeeper {
   Instant next_look_ = Instant::min();
 
   bool is_founding_ = true;
-  Instant founding_end_ = kNever;
+  std::optional<Instant> founding_end_;  // kNever until there is a leader
 };
 
 }  // namespace paxos::detail

@@ -26,6 +26,7 @@ StoredLog::StoredLog(const ReplicaOptions& options, const DurableState& durable,
                      std::uint64_t log_bytes)
     : compaction_(options, durable, log_bytes) {
   if (durable.checkpoint) checkpoints_.emplace(options);
+  if (options.program.build != 0) inherited_ = durable.start().mark;
 }
 
 void StoredLog::OnReplayed(const Entry& entry) {
@@ -165,6 +166,10 @@ void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
     if (!MayOffer(view, Slot{}) && !MayWrite(view, Slot{})) return outbox.Send(from, ChosenRange{});
     return OfferSnapshot(view, outbox, from, Slot{});
   }
+  // [U2] The peer's program may give these commands another meaning than they have had.
+  if (message.first <= inherited_ && view.level() >= kSnapshotLevel &&
+      (MayOffer(view, inherited_) || MayWrite(view, inherited_)))
+    return OfferSnapshot(view, outbox, from, inherited_);
   // The disk tells nothing above its mark, and an idle cluster has no batch to bring the mark.
   outbox.PersistMark(view.prefix());
   outbox.SendFromDisk(ServeChosen{from, message.first, last});

@@ -61,8 +61,9 @@ class StoredLog {
   friend bool operator==(const StoredLog&, const StoredLog&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, StoredLog& s, unsigned /*version*/) {
-    ar& Named("compaction", s.compaction_) & Named("compared", s.compared_) &
-        Named("withheld_since", s.withheld_since_) & Named("withheld_last", s.withheld_last_);
+    ar& Named("compaction", s.compaction_) & Named("inherited", s.inherited_) &
+        Named("compared", s.compared_) & Named("withheld_since", s.withheld_since_) &
+        Named("withheld_last", s.withheld_last_);
     if (s.checkpoints_) ar& Named("checkpoints", *s.checkpoints_);
   }
 
@@ -75,6 +76,7 @@ class StoredLog {
 
   Compaction compaction_;
   std::optional<Checkpoints> checkpoints_;  // if the machine is on disk
+  Slot inherited_;  // up to here, an earlier process of a Service has made the state
   ComparedState compared_;
   // The first and the last of a series of requests for a state that differs.
   Instant withheld_since_ = Instant::min();

@@ -55,13 +55,12 @@ TEST(ReplyChecks, ANodeThatLagsIsComparedLater) {
 }
 
 using enum ReplyChecks::Finding;
-constexpr ReplyChecks::Origin kLeader{.leads = true};
 constexpr ReplyChecks::Origin kOtherProgram{.has_own_program = false};
 
 TEST(ReplyChecks, C5_WithoutAMajorityTheLeadersRepliesCount) {
   ReplyChecks checks = ChecksOf(n1);
   checks.OnCheck(n1, {I(10), 7}, {});
-  checks.OnCheck(n2, {I(10), 8}, kLeader);
+  checks.OnCheck(n2, {I(10), 8}, {.leader = n2});
   EXPECT_EQ(checks.Judge(kThree), kDisputed);
   checks.OnCheck(n3, {I(10), 9}, {});
   EXPECT_EQ(checks.Judge(kThree), kWrong);
@@ -71,22 +70,31 @@ TEST(ReplyChecks, C5_WithoutAMajorityTheLeadersRepliesCount) {
 TEST(ReplyChecks, C5_AMajorityOfTheLeadersProgramEndsADispute) {
   ReplyChecks checks = ChecksOf(n1);
   checks.OnCheck(n1, {I(10), 7}, {});
-  checks.OnCheck(n2, {I(10), 8}, kLeader);
+  checks.OnCheck(n2, {I(10), 8}, {.leader = n2});
   checks.OnCheck(n3, {I(10), 7}, {});
   EXPECT_EQ(checks.Judge(kThree), kRight);
 }
 
 TEST(ReplyChecks, C5_FollowersOfAnotherProgramGiveWayAndDoNotOutvoteTheLeader) {
   ReplyChecks leader = ChecksOf(n1);
-  leader.OnCheck(n1, {I(10), 7}, kLeader);
+  leader.OnCheck(n1, {I(10), 7}, {.leader = n1});
   for (const NodeId peer : {n2, n3}) leader.OnCheck(peer, {I(10), 8}, kOtherProgram);
   EXPECT_EQ(leader.WhereAstray(kThree), std::nullopt);
   EXPECT_EQ(leader.Judge(kThree), kRight);
 
   ReplyChecks follower = ChecksOf(n2);
   for (const NodeId node : {n2, n3}) follower.OnCheck(node, {I(10), 8}, {});
-  follower.OnCheck(n1, {I(10), 7}, {.leads = true, .has_own_program = false});
+  follower.OnCheck(n1, {I(10), 7}, {false, n1});
   EXPECT_EQ(follower.Judge(kThree), kWrong);
+}
+
+TEST(ReplyChecks, C5_ANodeThatHasDifferedFromALeaderHasNoSayWhenItLeads) {
+  ReplyChecks checks = ChecksOf(n1);
+  checks.OnCheck(n1, {I(5), 7}, {.leader = n1});
+  checks.OnCheck(n2, {I(5), 8}, kOtherProgram);
+  checks.OnCheck(n1, {I(10), 17}, {.leader = n2});
+  checks.OnCheck(n2, {I(10), 18}, kOtherProgram);
+  EXPECT_EQ(checks.Judge(kThree), kRight);
 }
 
 TEST(ReplyDigest, TellsToWhomALateReplyWent) {

@@ -27,7 +27,9 @@ class CleanStop {
   Instant OnTurn(Instant now) {
     if (!then_) return kNever;
     if (node_.failed() || node_.HasSavedForStop() || now >= end_) return End();
-    if (node_.replica().IsSavingForStop()) return end_;
+    // A node that has just started saves nothing before it has met its peers, or waited for them.
+    if (node_.replica().IsSavingForStop())
+      return std::min(end_, now + node_.replica().options().heartbeat_interval);
     if (!node_.replica().IsSettled() && now < settled_by_) return std::min(settled_by_, end_);
     node_.SaveForStop(now);
     return now;

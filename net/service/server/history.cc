@@ -52,6 +52,7 @@ History::History(std::string directory, Log log, storage::Worker* writer)
   }
   seen_ = kept_.last;
   accepts_changes_ = storage::Exists(directory_ + "/" + kReplayFile).value_or(false);
+  has_replay_file_ = accepts_changes_;
   if (accepts_changes_) ForgetRepliesAfter(CommandIndex{});
 }
 
@@ -60,14 +61,15 @@ void History::ForgetRepliesAfter(CommandIndex index) {
   if (kept_.digest.first > index) kept_.digest = {};
 }
 
-Status History::EndAcceptance() {
-  if (!accepts_changes_) return Status::Ok();
-  log_(Severity::kWarning,
-       "the file `replay` has made this start accept other replies than before, and is removed");
+void History::RemoveReplayFile() {
+  has_replay_file_ = false;
   Save();
   storage::FileSystem& files = storage::FileSystem::Posix();
-  const Status removed = files.Remove(directory_ + "/" + kReplayFile);
-  return removed.ok() ? files.SyncDirectory(directory_) : removed;
+  Status removed = files.Remove(directory_ + "/" + kReplayFile);
+  if (removed.ok()) removed = files.SyncDirectory(directory_);
+  log_(Severity::kWarning,
+       "the file `replay` has made this start accept other replies than before. " +
+           (removed.ok() ? "It is removed" : "Remove it: " + removed.message()));
 }
 
 Status History::OtherDigest() const {

@@ -51,10 +51,10 @@ class History {
 
   [[nodiscard]] const Outline& outline() const { return kept_; }
 
-  // The file `replay` is there: earlier replies are not compared.
+  // The file `replay` was there: earlier replies are not compared.
   [[nodiscard]] bool accepts_changes() const { return accepts_changes_; }
-  // After the replay, if the directory may be changed. Removes that file.
-  Status EndAcceptance();
+  [[nodiscard]] bool has_replay_file() const { return has_replay_file_; }
+  void RemoveReplayFile();
 
   // The node's digest of all replies, which also covers the calls that the file has dropped.
   void NoteDigest(const ReplyCheck& replies) { kept_.digest = {replies.index, replies.replies}; }
@@ -143,6 +143,7 @@ class History {
   std::set<CommandIndex> owed_;     // of `kept_.passed_over`, those that this program can read
   bool takes_samples_ = false;
   bool accepts_changes_ = false;
+  bool has_replay_file_ = false;
   bool has_news_ = false;
   Instant next_save_{};
   std::future<Status> saving_;

@@ -156,7 +156,7 @@ Status Server::Replay(detail::History* history) {
   history->EndReplay();
   history->WriteThrough(disk_->journaled_files());
   history_ = history;
-  return history->EndAcceptance();
+  return Status::Ok();
 }
 
 void Server::MakeWay(const std::function<void()>& then) {
@@ -239,6 +239,10 @@ Instant Server::TendMachine(Instant now, ServiceMachine& machine) {
   if (history_ != nullptr) {
     history_->NoteDigest(node().replies());
     history_->SaveIfDue(now);
+    // Not before the snapshot that the replay has passed over is replaced for good.
+    if (history_->has_replay_file() && !node().replica().compaction().is_newest_damaged() &&
+        node().IsAllDurable())
+      history_->RemoveReplayFile();
   }
   return database_watch_ ? database_watch_->OnTurn(now, *machine.disk_state()) : kNever;
 }

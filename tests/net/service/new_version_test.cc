@@ -1,4 +1,5 @@
 // A new version of a program never changes what clients were told: U2, U3 and C5 on real servers.
+#include <atomic>
 #include <fstream>
 
 #include "quorate/admin.h"
@@ -98,6 +99,41 @@ TEST_F(NewVersionTest, U2_ACleanStopLeavesNothingToReplay) {
   EXPECT_EQ(Balance('b'), 90);
   EXPECT_EQ(At('a').Call(Deposit{10}).get().value_or(-1), 95);
   EXPECT_TRUE(Verify({.servers = ClientAddress('a'), .timeout = kPatience})->AreAllSame());
+}
+
+TEST_F(NewVersionTest, U2_AServerThatJoinsAfterAnUpgradeReplaysNoEarlierCall) {
+  FoundAndDeposit("a");
+  ASSERT_EQ(Restart<Dearer>("a"), Status::Ok());
+  services_['b'] = *Service::Join(OptionsOf('b'), {Server('b'), ClientAddress('a')},
+                                  std::make_unique<Typed<Dearer>>());
+  EXPECT_EQ(Balance('b'), 90);
+}
+
+TEST_F(NewVersionTest, U2_FollowersThatStopFirstUnderLoadKeepEveryAcknowledgedCall) {
+  options_.call_timeout = std::chrono::seconds{2};
+  FoundAndDeposit("abc");
+  std::atomic<int> told = 0;
+  std::thread load([&, account = At('a')] {
+    while (const Result<int> balance = account.Call(Deposit{10}).get()) told = *balance;
+  });
+  EXPECT_TRUE(Eventually([&] { return told > 200; }));
+  for (const char name : {'b', 'c'}) services_[name]->Stop();
+  load.join();
+  options_.call_timeout = kPatience;
+  ASSERT_EQ(Restart<Dearer>("abc"), Status::Ok());
+  for (const char name : {'a', 'b', 'c'})  // one more call may have been under way
+    EXPECT_TRUE(Balance(name) == told || Balance(name) == told + 5) << name << " " << told;
+}
+
+TEST_F(NewVersionTest, C5_AChangedServerThatIsHandedTheLeadGivesWayToTheFormerLeader) {
+  FoundAndDeposit("abc");
+  ASSERT_EQ(Restart<Dearer>("b"), Status::Ok());
+  ASSERT_TRUE(AwaitState('b', ServerState::kServing));
+  ASSERT_TRUE(Eventually([&] { return services_['a']->HandOver("a").get().has_value(); }));
+  ASSERT_EQ(At('a').Call(Deposit{10}).get().value_or(-1), 99);
+  static_cast<void>(services_['a']->HandOver("b").get());  // it may be known to differ already
+  ASSERT_TRUE(AwaitState('b', ServerState::kDiffering));
+  EXPECT_EQ(Balance('c'), 99);
 }
 
 TEST_F(NewVersionTest, U2_AReplayWithOtherRepliesIsRefusedUntilAnOperatorAcceptsIt) {

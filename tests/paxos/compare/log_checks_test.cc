@@ -231,7 +231,7 @@ TEST_F(LogChecksTest, C4_PeersThatDifferAreNoPartOfAMajority) {
 
 TEST_F(LogChecksTest, C5_AnIdleNodeComparesItsRepliesWithTheLeaders) {
   Learn("a");
-  replica_->OnApplied({CommandIndex{1}, 7});
+  replica_->OnApplied({CommandIndex{1}, 7, kLeader});
   LogCheck check = Own();
   check.applied = CommandIndex{1};
   check.replies = 8;
