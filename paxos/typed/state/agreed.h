@@ -43,8 +43,10 @@ class AgreedState {
   }
 
   Result<Restored> Load(StateSource& snapshot) {
+    StateSource head = snapshot;
+    const Result<StateHeading> heading = CheckWriter(head, {.level = kLevel});
     Result<Restored> state = LoadState<State>(kLevel, snapshot);
-    if (state) log_level_.reset();
+    if (state) log_level_ = heading->level;  // so it is saved as the original would be [C4]
     return state;
   }
 

@@ -276,6 +276,12 @@ TEST(LogWithoutShapesTest, U3_ASnapshotHasTheLogsLevelIfNoClassHasAVersion) {
   EXPECT_EQ(*Save(machine), OldSnapshot());
 }
 
+TEST(LogWithoutShapesTest, C4_ARestoredMachineSavesWhatItHasLoaded) {
+  Typed<Bank<Is::kSince>> machine;
+  ASSERT_EQ(machine.Restore(OldSnapshot()), Status::Ok());
+  EXPECT_EQ(*Save(machine), OldSnapshot());
+}
+
 TEST(LogWithoutShapesTest, U3_ClassVersionsAreSavedAtTheProgramsLevelAndNeverDropped) {
   Typed<Bank<Is::kByVersion>> machine;
   ASSERT_EQ(machine.Restore(OldSnapshot()), Status::Ok());
