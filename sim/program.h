@@ -157,6 +157,8 @@ class Workload {
   [[nodiscard]] virtual bool HasEqualSnapshots() const { return true; }
   // Whether its programs bear Node::SliceBy, and so a state that lags behind their log.
   [[nodiscard]] virtual bool BearsSlices() const { return false; }
+  // No seed's batch_bytes_max is lower.
+  [[nodiscard]] virtual std::size_t SlotBytesMin() const { return 0; }
 
   // Whether the run upgrades its state machine from a former version [U3]. All nodes then have the
   // newest core, and the healing starts the new version on all of them. A process may be refused

@@ -77,8 +77,8 @@ void BacklogJudge::CheckNewNonces() {
     checked_ = std::max(checked_, chosen_.log().PositionAt(node_.applied()).last_index);
   while (checked_ < chosen_.log().PositionAt(waiting_.back().slot).last_index) {
     const SessionId session((++checked_).value());
-    const SessionCommand command = *Decode<SessionCommand>(chosen_.log().Find(checked_).command());
-    const auto* open = std::get_if<OpenSession>(&command);
+    const auto command = Decode<SessionCommand>(chosen_.log().Find(checked_).command());
+    const auto* open = command ? std::get_if<OpenSession>(&*command) : nullptr;
     const std::optional<Nonce> told = scheduler_.NonceOf(session);
     PAXOS_CHECK("INV-41", open != nullptr ? told == open->nonce : !told, self(), session);
     if (open != nullptr) newest_sessions_.push_back(session);

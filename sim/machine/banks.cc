@@ -78,4 +78,8 @@ MachineTest<> UpgradeTo(std::uint64_t times_max) {
 MachineTest<> UpgradeToBonus() { return UpgradeTo<with_bonus::Bank>(1); }
 MachineTest<> UpgradeToFields() { return UpgradeTo<Newest>(2); }
 
+MachineTest<> DrawUpgrade(const Chance& chance) {
+  return chance.Of(Subject::kShare, 2).Chance(1, 3) ? UpgradeToBonus() : UpgradeToFields();
+}
+
 }  // namespace paxos::sim::banks

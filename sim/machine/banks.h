@@ -8,6 +8,7 @@
 
 #include "paxos/typed/machine.h"
 #include "sim/machine/machine.h"
+#include "sim/world/chance.h"
 
 namespace paxos::sim::banks {
 
@@ -112,6 +113,8 @@ struct Bank {
 // From the first version to one of the others. The check keeps the books by the replies alone.
 MachineTest<> UpgradeToBonus();
 MachineTest<> UpgradeToFields();
+// One of the two.
+MachineTest<> DrawUpgrade(const Chance& chance);
 
 }  // namespace paxos::sim::banks
 

@@ -63,6 +63,7 @@ void MachineClient::ActSoon() {
 }
 
 void MachineClient::Work(Instant now) {
+  if (shared_.test.former.make && !shared_.judge.HasShapes()) return;  // see rollout.h
   if (!paging_) Subscribe(now);
   const MachineLoad& load = shared_.load;
   // Some calls of a burst are withdrawn while the others are on their way through the log.

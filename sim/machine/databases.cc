@@ -122,6 +122,7 @@ class Databases::Machine final : public ServiceMachine, private DiskState {
   }
   void UseShapes(std::string_view agreed) override { real_->UseShapes(agreed); }
   void OnNewShapes(std::string_view agreed) override { real_->OnNewShapes(agreed); }
+  [[nodiscard]] bool HasEqualSnapshots() const override { return real_->HasEqualSnapshots(); }
   void TakeEvents(std::vector<EmittedEvent>& events) override {
     real_->TakeEvents(events);
     if (!events.empty()) Fails(200, MachineMark::kDatabaseFails);

@@ -129,6 +129,7 @@ void MachineJudge::OnContext(NodeId node, const ApplyContext& context) {
 }
 
 void MachineJudge::OnOtherCommand(const std::string& command, const Applied& applied) {
+  if (!TextOfTerms(command).empty()) return;
   const SessionCommand decoded = *Decode<SessionCommand>(command);
   if (const auto* call = std::get_if<SessionCall>(&decoded)) {
     const auto ticket = tickets_.find({call->session, call->seq});

@@ -56,7 +56,10 @@ class MachineJudge final : public Observer {
   // A node's machine is given this.
   void OnContext(NodeId node, const ApplyContext& context);
 
-  // With two versions: the plain run has come to the level and the shapes of the new one.
+  // With two versions: the plain run has any shapes, and has the level and shapes of the new one.
+  [[nodiscard]] bool HasShapes() const {
+    return detail::HasShapes(table_.terms(), new_calls_->former());
+  }
   [[nodiscard]] bool IsUpgraded() const {
     return new_calls_->AreDue(levels_, machine_.agreed_shapes());
   }

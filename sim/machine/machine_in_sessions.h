@@ -41,7 +41,7 @@ class MachineInSessions final : public StateMachine {
     if (database != nullptr) Blame("Answer", database->EndQuestion());
     return answer;
   }
-  [[nodiscard]] std::string_view agreed_shapes() const { return {}; }
+  [[nodiscard]] const paxos::detail::Terms& terms() const { return table_.terms(); }
   [[nodiscard]] std::string Snapshot() const override {
     CheckDatabase();
     Result<std::string> saved = ReadAll([this](const auto& sink) { return table_.SaveTo(sink); });

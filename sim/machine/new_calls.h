@@ -8,9 +8,15 @@
 #include <string>
 #include <string_view>
 
+#include "paxos/session/terms.h"
 #include "sim/machine/machine.h"
 
 namespace paxos::sim::detail {
+
+// Whether a rollout from `former` may begin: see rollout.h.
+inline bool HasShapes(const paxos::detail::Terms& terms, const ServiceMachine& former) {
+  return terms.agreement && (!terms.shapes().empty() || former.Shapes().empty());
+}
 
 class NewCalls {
  public:
@@ -23,6 +29,7 @@ class NewCalls {
         shapes_(newer_->Shapes()),
         level_(std::max(test.level, newer_->UnderstoodLevel())) {}
 
+  [[nodiscard]] const ServiceMachine& former() const { return *former_; }
   [[nodiscard]] bool AreDue(const Levels& levels, std::string_view agreed_shapes) const {
     return levels.machine >= level_ && agreed_shapes == shapes_;
   }

@@ -15,12 +15,12 @@ class RolloutDraws {
         servers_(servers),
         pause_max_(std::max<Duration>(noise / 8, 2 * kMoment)) {}
 
-  std::vector<VersionChange> Draw() {
-    const bool meets_founding = random_.Chance(1, 10);
-    at_ += meets_founding ? LogUniform(random_, kMoment, pause_max_)
-                          : DurationBetween(random_, pause_max_ / 2, 2 * pause_max_);
+  Rollout Draw() {
+    const bool holds_level = random_.Chance(1, 3);
+    at_ += DurationBetween(random_, {}, 2 * pause_max_);
     for (std::uint64_t trials = random_.Below(3); trials > 0; --trials) {
-      const std::size_t most = servers_ == 1 || random_.Chance(1, 4) ? servers_ : servers_ - 1;
+      const bool may_try_all = holds_level || servers_ == 1 || random_.Chance(1, 4);
+      const std::size_t most = may_try_all ? servers_ : servers_ - 1;
       const std::vector<std::size_t> some = Some(random_.Between(1, most));
       Change(some, ProgramVersion::kNew);
       at_ += DurationBetween(random_, {}, pause_max_);
@@ -28,14 +28,16 @@ class RolloutDraws {
       at_ += DurationBetween(random_, {}, pause_max_ / 2);
     }
     Change(Some(servers_), ProgramVersion::kNew);
-    if (random_.Chance(1, 2)) return std::move(changes_);
+    std::optional<Duration> holds_level_for;
+    if (holds_level) holds_level_for = at_ + DurationBetween(random_, {}, 2 * pause_max_);
+    if (random_.Chance(1, 2)) return {std::move(changes_), holds_level_for};
     // It races with the leader, which has just heard that all members run the new version.
     const std::vector<std::size_t> late = Some(1);
     at_ += LogUniform(random_, kMoment, pause_max_);
     Change(late, ProgramVersion::kFormer);
     at_ += DurationBetween(random_, {}, pause_max_);
     Change(late, ProgramVersion::kNew);
-    return std::move(changes_);
+    return {std::move(changes_), holds_level_for};
   }
 
  private:
@@ -53,7 +55,7 @@ class RolloutDraws {
   void Change(const std::vector<std::size_t>& servers, ProgramVersion to) {
     const bool is_rolling = random_.Chance(2, 3);
     const std::uint64_t clean_stops_in_two = random_.Below(3);
-    Time end = at_;
+    Duration end = at_;
     for (const std::size_t server : servers) {
       if (is_rolling) at_ = end + DurationBetween(random_, {}, pause_max_ / 2);
       const Duration down_for = LogUniform(random_, kMoment, 100 * kMoment);
@@ -66,13 +68,13 @@ class RolloutDraws {
   Random random_;
   const std::size_t servers_;
   const Duration pause_max_;
-  Time at_{};
+  Duration at_{};
   std::vector<VersionChange> changes_;
 };
 
 }  // namespace
 
-std::vector<VersionChange> DrawRollout(const Chance& chance, std::size_t servers, Duration noise) {
+Rollout DrawRollout(const Chance& chance, std::size_t servers, Duration noise) {
   return RolloutDraws(chance, servers, noise).Draw();
 }
 

@@ -37,6 +37,9 @@ class MachineServer final : public Program, private SessionServerEvents {
   [[nodiscard]] std::string Snapshot() const override {
     return shows_state_ ? slices_.SnapshotOf(table_) : "";
   }
+  // [U3] Before Start. Without it, the server is one of a release before the terms.
+  void KeepTerms(paxos::detail::OwnTerms own) { server_.KeepTerms(std::move(own)); }
+  [[nodiscard]] paxos::detail::TermsKeeper& terms() { return *server_.terms(); }
   // For a machine whose equal states may give different snapshots.
   void HideState() { shows_state_ = false; }
   [[nodiscard]] std::size_t owed() const override { return server_.pending(); }

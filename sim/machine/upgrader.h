@@ -2,7 +2,8 @@
 // the new version again where the former one is refused.
 //
 // U3  The new version is never refused. The former one is refused only after all voters of some
-//     configuration have run the new one. Once all members run it, the log gets its level and
+//     configuration have run the new one, and not while the level is held.
+//     Once all members run it, the log gets its level and
 //     shapes.
 #pragma once
 
@@ -10,6 +11,7 @@
 #include <set>
 #include <vector>
 
+#include "paxos/session/terms_keeper.h"
 #include "sim/machine/judge.h"
 #include "sim/machine/rollout.h"
 
@@ -28,7 +30,8 @@ class Upgrader final : private Observer {
   void OnRefused(NodeId node, const Status& why);
 
   // The healing has started the new version everywhere. `then` is called when clients have had some
-  // time for the new calls, or when it is plain that a member is lost and will never be upgraded.
+  // time for the new calls, or when it is plain that a member is lost or was never started, and
+  // will never be upgraded.
   void Finish(const std::function<void()>& then);
   [[nodiscard]] bool is_done() const { return is_done_; }
 
@@ -40,11 +43,24 @@ class Upgrader final : private Observer {
   [[nodiscard]] std::size_t FounderLike(NodeId node) const {
     return (node.value() - 1) % installed_.size();
   }
+  [[nodiscard]] bool HaveFaultsEnded() const {
+    return cluster_->now() >= Time{cluster_->swarm().noise};
+  }
+  void AwaitShapes();
+  // Asks whoever leads, again and again.
+  void AskToHold();
+  void AskToRelease();
+  void AskLeader(const std::function<void(paxos::detail::TermsKeeper&)>& ask);
+  void RollOut();
   void CarryOut(const VersionChange& change);
+  void StopCleanly(Host& host, Duration within);
 
   MachineJudge& plain_;
   Cluster* cluster_ = nullptr;
   std::vector<ProgramVersion> installed_;  // by founder
+  Rollout rollout_;
+  enum class Hold : std::uint8_t { kNone, kAsked, kHeld, kReleasing };
+  Hold hold_ = Hold::kNone;
   std::set<NodeId> have_run_new_;
   bool is_done_ = false;
 };

@@ -2,9 +2,18 @@
 
 #include "paxos/codec/text_writer.h"
 #include "paxos/snapshots/save_purpose.h"
+#include "sim/machine/new_calls.h"
 #include "sim/world/chance.h"
 
 namespace paxos::sim::detail {
+namespace {
+
+bool IsCall(std::string_view command) {
+  const Result<SessionCommand> decoded = Decode<SessionCommand>(command);
+  return decoded && std::holds_alternative<SessionCall>(*decoded);
+}
+
+}  // namespace
 
 VersionTrial::VersionTrial(const MachineTest<>& test, const SessionTableOptions& sessions,
                            std::uint64_t seed)
@@ -36,7 +45,10 @@ void VersionTrial::OnStored(NodeId /*node*/, const std::vector<Record>& /*batch*
 
 void VersionTrial::Take(const ApplyContext& context, std::string_view command) {
   const Applied replies = newer_.machine->Apply(context, command);
-  if (former_.machine && !AllowsFormer(context.levels)) {
+  const bool has_shapes = former_.machine && HasShapes(newer_.machine->terms(),
+                                                       MachineInSessions::Inside(*former_.machine));
+  // Only the last calls of a run may come without shapes, and all nodes are upgraded by then.
+  if (former_.machine && ((!has_shapes && IsCall(command)) || !AllowsFormer(context.levels))) {
     former_.machine.reset();
     gone_back_.machine.reset();
   }
@@ -58,13 +70,14 @@ void VersionTrial::Take(const ApplyContext& context, std::string_view command) {
     if (own != answer && !MachineInSessions::Inside(*copy->machine).MeansUnreadable(own))
       Fail(*copy, text_of(own), text_of(answer));
   }
-  if (former_.machine && context.index == next_exchange_) ExchangeSnapshots(context.levels);
+  if (former_.machine && has_shapes && context.index >= next_exchange_)
+    ExchangeSnapshots(context.levels);
 }
 
 bool VersionTrial::AllowsFormer(const Levels& levels) const {
-  const std::string_view agreed = newer_.machine->agreed_shapes();
+  const std::string_view agreed = newer_.machine->terms().shapes();
   return levels.machine <= test_.former.level &&
-         (agreed == former_.machine->agreed_shapes() ||
+         (agreed == former_.machine->terms().shapes() ||
           MachineInSessions::Inside(*former_.machine).CheckShapes(agreed).ok());
 }
 

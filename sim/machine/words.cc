@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "paxos/codec/text_writer.h"
+#include "paxos/session/terms.h"
 #include "paxos/session/tie.h"
 #include "sim/audit/audited_machine.h"
 #include "sim/audit/mistakes.h"
@@ -35,6 +36,11 @@ class MachineTranscript final : public Transcript {
 
 }  // namespace
 
+std::string TextOfTerms(std::string_view command) {
+  if (command.starts_with(paxos::detail::kTimeOfDayFollows)) return "the leader's time of day";
+  return command.starts_with(paxos::detail::kAgreementFollows) ? "the terms of the members" : "";
+}
+
 // An exception must not hide the failure that is being described, or end a run that is drawn.
 std::string MachineWords::Of(Payload what, std::string_view bytes) const {
   try {
@@ -51,6 +57,7 @@ std::string MachineWords::OfCall(const SessionCall& call) const {
 }
 
 std::string MachineWords::OfCommand(std::string_view command) const {
+  if (std::string terms = TextOfTerms(command); !terms.empty()) return terms;
   const Result<SessionCommand> decoded = Decode<SessionCommand>(command);
   if (!decoded.has_value()) return QuotedBytes(command);
   const auto* call = std::get_if<SessionCall>(&*decoded);

@@ -11,6 +11,9 @@
 
 namespace paxos::sim {
 
+// Empty unless the command sets terms of the log [U3].
+std::string TextOfTerms(std::string_view command);
+
 class MachineWords {
  public:
   explicit MachineWords(const MachineTest<>& test) : text_of_(test.text_of) {}

@@ -72,6 +72,12 @@ detail::Slicing DrawSlicing(Random& random) {
   return {.mode = random.Chance(1, 2) ? kWorksAtStart : kWorksAtEnd};
 }
 
+// By how much the time of day of a process is wrong. So a new leader's is often earlier.
+Duration DrawErrorOfDay(Random& random) {
+  const Duration error = LogUniform(random, milliseconds{1}, seconds{600});
+  return random.Chance(1, 2) ? error : -error;
+}
+
 // Its machines are ready for use, also those on disk.
 MachineTest<> Prepared(MachineTest<> test) {
   test.level = std::max(test.level, test.make()->UnderstoodLevel());
@@ -115,11 +121,29 @@ std::unique_ptr<Program> MachineWorkload::Start(const Seams& seams) {
     slicing.reads_per_turn = LogUniform(random, 1, 16);
   }
   const detail::MakeMachine& make = seams.is_former ? unopened_.former.make : unopened_.make;
-  auto server = std::make_unique<MachineServer>(
-      seams, server_, databases_ ? databases_->Start(seams.options.self, make) : make(), drawing_,
-      slicing);
+  std::unique_ptr<ServiceMachine> machine =
+      databases_ ? databases_->Start(seams.options.self, make) : make();
+  paxos::detail::OwnTerms terms{.sessions = server_.sessions, .shapes = machine->Shapes()};
+  terms.compares_states =
+      !terms.shapes.empty() && test_.compares_snapshots && machine->HasEqualSnapshots();
+  terms.clock = [this, error = DrawErrorOfDay(random)] {
+    constexpr TimeOfDay kBeginning{std::chrono::sys_days{std::chrono::year{2030} / 1 / 1}};
+    return kBeginning +
+           std::chrono::floor<TimeOfDay::duration>(cluster_->now().time_since_epoch() + error);
+  };
+  server_.replica.program = ProgramIdOf(terms, seams.is_former ? 1 : 2);
+  auto server =
+      std::make_unique<MachineServer>(seams, server_, std::move(machine), drawing_, slicing);
+  if (seams.options.levels.core >= kTermsLevel) server->KeepTerms(std::move(terms));
   if (!HasEqualSnapshots() && !databases_) server->HideState();
   return server;
+}
+
+// The shapes and the options of sessions are one command.
+std::size_t MachineWorkload::SlotBytesMin() const {
+  constexpr std::size_t kBesideShapes = 200;
+  const std::size_t former = HasTwoVersions() ? unopened_.former.make()->Shapes().size() : 0;
+  return kBesideShapes + std::max(former, unopened_.make()->Shapes().size());
 }
 
 std::optional<std::uint32_t> MachineWorkload::FormerLevelOn(NodeId node) const {
@@ -160,6 +184,7 @@ AuditedMachine MachineWorkload::audited() const {
 }
 
 void MachineWorkload::Begin(Cluster& cluster) {
+  cluster_ = &cluster;
   detail::MarkSharedReads(cluster, judge_.batch_marks());
   judge_.Attach(cluster);
   cluster.AddObserver(judge_);

@@ -38,6 +38,7 @@ class MachineWorkload final : public WorkloadWithClients {
   }
   [[nodiscard]] bool HasTwoVersions() const override { return test_.former.make != nullptr; }
   [[nodiscard]] std::optional<std::uint32_t> FormerLevelOn(NodeId node) const override;
+  [[nodiscard]] std::size_t SlotBytesMin() const override;
   [[nodiscard]] AuditedMachine audited() const override;
   void Begin(Cluster& cluster) override;
   void OnEnd(NodeId node, const Status& why) override;
@@ -69,6 +70,7 @@ class MachineWorkload final : public WorkloadWithClients {
   std::optional<detail::Upgrader> upgrader_;
   MachineDrawing drawing_;
   std::deque<MachineClient> clients_;
+  const Cluster* cluster_ = nullptr;
   bool is_slow_;
   std::function<void()> sequel_;
 };

@@ -39,6 +39,10 @@ void FitToTwoVersions(Swarm& swarm) {
 
 Swarm FittedTo(const Workload& workload, Swarm swarm) {
   if (workload.HasTwoVersions()) FitToTwoVersions(swarm);
+  ReplicaOptions& replica = swarm.replica;
+  for (std::size_t* bytes :
+       {&replica.batch_bytes_max, &replica.window_bytes_max, &replica.pending_bytes_max})
+    *bytes = std::max(*bytes, workload.SlotBytesMin());
   const ReadLeaseUse leases = workload.UsesReadLeases();
   if (leases == ReadLeaseUse::kNever ||
       (leases == ReadLeaseUse::kWithGoodClocks && MayReadStale(swarm)))

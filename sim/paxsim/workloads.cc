@@ -3,6 +3,7 @@
 #include "sim/ledger.h"
 #include "sim/locks/world.h"
 #include "sim/paxsim/service.h"
+#include "sim/paxsim/versions.h"
 
 namespace paxos::sim {
 namespace {
@@ -29,7 +30,8 @@ WorkloadKind LedgerKind() {
 }  // namespace
 
 const Workloads& PaxsimWorkloads() {
-  static const Workloads workloads("paxsim", {LockKind(), LedgerKind(), DoorKind(), ServiceKind()});
+  static const Workloads workloads(
+      "paxsim", {LockKind(), LedgerKind(), DoorKind(), ServiceKind(), VersionsKind()});
   return workloads;
 }
 

@@ -62,6 +62,8 @@ class CallJudge {
   void OnInput(const ApplyContext& command, std::size_t number, const Input& input);
   void OnOutput(CommandIndex index, std::size_t number, const CallOutcome& outcome);
   void OnThrown(CommandIndex index, std::size_t number, const std::string& exception);
+  // The log has shapes, or the machine knows none.
+  void OnShapes() { world_.groups[group_].has_shapes = true; }
   // The copy, which understands that level, goes on to a command with its own shapes in force.
   void OnOwnShapes(const Levels& levels, std::uint32_t understood);
 

@@ -73,6 +73,9 @@ class Deployment {
     if (!server.was_replaced) server.wants_new_disk = true;
     return Status::Ok();
   }
+  // [U3] Of all groups.
+  virtual Status HoldLevel() const { return Status::Ok(); }
+  virtual Status ReleaseLevel() const { return Status::Ok(); }
   // Has the servers compare their states. A difference is told to World::Fail.
   virtual Status Verify() const = 0;
   // Judges what the clients were told, once all else has ended.

@@ -28,7 +28,8 @@ Director::Director(World& world, Deployment& deployment)
       operator_(world, supervisor_),
       injector_(world, supervisor_),
       availability_(world) {
-  if (world.has_two_versions) upgrades_.emplace(world, supervisor_, injector_);
+  if (world.has_two_versions)
+    upgrades_.emplace(world, deployment, supervisor_, operator_, injector_);
 }
 
 void Director::Run() {
@@ -38,9 +39,13 @@ void Director::Run() {
   operator_.Add({"create", [this] { return deployment_.Found(); }});
   operator_.Add({"status --all-ready", [this] {
                    Status ready = deployment_.CheckReady();
+                   if (ready.ok() && upgrades_ &&
+                       !std::ranges::all_of(world_.groups, &Group::has_shapes))
+                     ready = {ErrorCode::kUnavailable, "a new log does not have its shapes"};
                    world_.is_founded = ready.ok();
                    return ready;
                  }});
+  if (upgrades_) upgrades_->Prepare();
   RunFaults();
   World::Say("the faults end");
   injector_.EndAll();

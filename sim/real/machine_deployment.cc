@@ -260,6 +260,19 @@ Result<Visit> MachineDeployment::VisitServer(const Server& server) const {
   return refusal;
 }
 
+Status MachineDeployment::HoldLevel() const {
+  return AsAdmin([this](service::AdminClient& admin) { return ForAll(admin.HoldLevel()); });
+}
+
+Status MachineDeployment::ReleaseLevel() const {
+  return AsAdmin([this](service::AdminClient& admin) { return ForAll(admin.ReleaseLevel()); });
+}
+
+Status MachineDeployment::ForAll(const Result<service::AdminClient::Names>& done) const {
+  if (!done || done->size() >= groups()) return StatusOf(done);
+  return {ErrorCode::kUnavailable, "some group was not found"};
+}
+
 Status MachineDeployment::Verify() const {
   for (std::size_t group = 0; group < groups(); ++group)
     if (Status verified = VerifyGroup(group); !verified.ok()) return verified;

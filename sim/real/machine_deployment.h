@@ -33,6 +33,8 @@ class MachineDeployment : public Deployment {
   std::vector<Command> CommandsOf(const Fault& fault) override;
   Status CheckReady() const final;
   Result<Visit> VisitServer(const Server& server) const final;
+  Status HoldLevel() const final;
+  Status ReleaseLevel() const final;
   Status Verify() const final;
   void Judge() const final;
   Status FindContradiction() const final;
@@ -73,6 +75,7 @@ class MachineDeployment : public Deployment {
   // With machines that are ready for use.
   [[nodiscard]] MachineTest<> OpenedTest() const;
   std::string Draw(bool is_question, Random& random) const;
+  Status ForAll(const Result<service::AdminClient::Names>& done) const;
   Status VerifyGroup(std::size_t group) const;
   Status BackUp(std::size_t group) const;
   Status CheckReady(const service::Survey& survey) const;

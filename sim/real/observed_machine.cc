@@ -16,7 +16,9 @@ std::string_view WithoutId(std::string_view call) {
 class ObservedMachine final : public ServiceMachine {
  public:
   ObservedMachine(std::unique_ptr<ServiceMachine> machine, CallJudge& judge)
-      : real_(std::move(machine)), judge_(judge) {}
+      : real_(std::move(machine)), judge_(judge) {
+    if (shapes_are_own_) judge_.OnShapes();
+  }
 
   // ---- what changes the state
   void BeforeCommand(const ApplyContext& context) override {
@@ -73,7 +75,7 @@ class ObservedMachine final : public ServiceMachine {
         .late;
   }
   void OnNewShapes(std::string_view agreed) override {
-    shapes_are_own_ = agreed == real_->Shapes();
+    NoteShapes(agreed);
     Give(
         Function::kShapes, HashOf(agreed),
         [shapes = std::string(agreed)](SessionStateMachine& to) {
@@ -92,7 +94,7 @@ class ObservedMachine final : public ServiceMachine {
     return real_->CheckShapes(agreed);
   }
   void UseShapes(std::string_view agreed) override {
-    shapes_are_own_ = agreed == real_->Shapes();
+    NoteShapes(agreed);
     real_->UseShapes(agreed);
   }
   [[nodiscard]] std::string Answer(std::string_view question) const override {
@@ -134,6 +136,11 @@ class ObservedMachine final : public ServiceMachine {
 
  private:
   enum class Function : std::uint8_t { kBefore, kApply, kCancel, kEnd, kExpire, kTick, kShapes };
+
+  void NoteShapes(std::string_view agreed) {
+    shapes_are_own_ = agreed == real_->Shapes();
+    if (!agreed.empty()) judge_.OnShapes();
+  }
 
   // The server stops then, and drops the reply [K3].
   [[nodiscard]] bool HasFailed() const {

@@ -45,7 +45,8 @@ class Services final : public MachineDeployment {
       // Why it has failed shows in its exit.
       const ServerVerdict verdict = service.status().verdict;
       if (verdict.state != ServerState::kFailed) OnVerdicts(server, {{NameOf(0), verdict}});
-      if (random.Chance(1, 4) && !world_.is_closing)
+      const bool may_call = world_.is_founded || !world_.has_two_versions;  // see rollout.h
+      if (random.Chance(1, 4) && may_call && !world_.is_closing)
         Send(service, 0, has_questions() && random.Chance(1, 3), random, [](bool) {});
       std::this_thread::sleep_for(milliseconds{250});
     }

@@ -6,18 +6,43 @@ namespace paxos::sim::real {
 
 using detail::ProgramVersion;
 
-Upgrades::Upgrades(World& world, Supervisor& supervisor, Injector& injector)
+Upgrades::Upgrades(World& world, const Deployment& deployment, Supervisor& supervisor,
+                   Operator& the_operator, Injector& injector)
     : world_(world),
+      deployment_(deployment),
       supervisor_(supervisor),
+      operator_(the_operator),
       injector_(injector),
       rollout_(detail::DrawRollout(world.plan.chance, world.servers.size(), world.plan.noise)),
       fine_at_(world.servers.size()) {
   for (Server& server : world.servers) server.installed = ProgramVersion::kFormer;
 }
 
+void Upgrades::Prepare() {
+  is_prepared_ = !rollout_.holds_level_for;
+  if (is_prepared_) return;
+  operator_.Add({.text = "hold",
+                 .run = [this] { return deployment_.HoldLevel(); },
+                 .then =
+                     [this](Supervisor& /*supervisor*/) {
+                       is_prepared_ = true;
+                       world_.is_level_held = rollout_.holds_level_for.has_value();
+                     }});
+}
+
 void Upgrades::Advance() {
-  for (; done_ < rollout_.size() && rollout_[done_].at <= injector_.now(); ++done_)
-    CarryOut(rollout_[done_]);
+  if (!begun_ && is_prepared_ && world_.is_founded) begun_ = injector_.now();
+  if (!begun_) return;
+  const Duration passed = injector_.now() - *begun_;
+  for (; done_ < rollout_.changes.size() && rollout_.changes[done_].after <= passed; ++done_)
+    CarryOut(rollout_.changes[done_]);
+  if (rollout_.holds_level_for && *rollout_.holds_level_for <= passed) ReleaseLevel();
+}
+
+void Upgrades::ReleaseLevel() {
+  if (!std::exchange(rollout_.holds_level_for, std::nullopt)) return;
+  world_.is_level_held = false;
+  operator_.Add({"release", [this] { return deployment_.ReleaseLevel(); }});
 }
 
 // Its peers may shun a server of the former version, which then runs, but does not get ready.
@@ -35,6 +60,7 @@ void Upgrades::Tend() {
 }
 
 void Upgrades::Finish() {
+  ReleaseLevel();
   for (Server& server : world_.servers) {
     if (server.installed == ProgramVersion::kFormer || server.runs == ProgramVersion::kFormer)
       UpgradeAtOnce(server);

@@ -40,8 +40,8 @@ void World::NoteDifference(std::string_view what) {
 }
 
 bool World::MayRefuseFormer() const {
-  return std::cmp_greater_equal(std::ranges::count(servers, true, &Server::has_run_new),
-                                voters_min);
+  return !is_level_held && std::cmp_greater_equal(
+                               std::ranges::count(servers, true, &Server::has_run_new), voters_min);
 }
 
 std::string World::InGroup(std::size_t group) const {

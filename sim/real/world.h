@@ -89,6 +89,7 @@ struct ClientUnit : Unit {
 struct Group {
   // When the newest call that was acknowledged had been sent.
   Time called_at{};
+  bool has_shapes = false;  // its log, or its machine knows none
   // When it came to the level and the shapes of the new version.
   std::optional<Time> upgraded_at{};
   // Since when the operator may have left it with two voters.
@@ -136,6 +137,7 @@ struct World {
   int hidings = 0;  // faults that keep the clients from some servers, but not from all
   const Server* only_reached = nullptr;  // if such a fault leaves them no other
   bool has_two_versions = false;
+  bool is_level_held = false;
   std::size_t voters_min = 3;  // that a group has had
   std::string difference;      // between the versions
   bool is_founded = false;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/session/terms.h"
 #include "sim/faults/program_versions.h"
 #include "sim/faults/read_leases.h"
 #include "sim/judges/upgrades.h"
@@ -93,7 +94,12 @@ void Host::Start() {
 // A disk is found unfit if it is, and only then: by what it holds, or by what peers remember. [N1]
 // What a stream's peers remember is told when it connects (CastOut).
 Status Host::OpenAndGreet() {
-  const Status opened = program_->Start(TellTime());
+  Status opened;
+  try {
+    opened = program_->Start(TellTime());
+  } catch (const paxos::detail::ShapesRefused& refused) {
+    opened = {ErrorCode::kForeign, refused.what()};
+  }
   const auto levels_on = opened.ok() && world_.workload.IsOnDisk() ? LevelsInForceOn : LevelsOn;
   const bool is_understood =
       !HasUpgrades(world_.swarm) || options_.levels.Cover(levels_on(disk_.image()));
@@ -263,7 +269,12 @@ void Host::EndTurnSoon() {
 void Host::EndTurn() {
   turn_ends_soon_ = false;
   if (is_paused_) return;  // it ends when the pause does
-  program_->Drain(Clock());
+  try {
+    program_->Drain(Clock());
+  } catch (const paxos::detail::ShapesRefused& refused) {  // [U3]
+    if (!world_.swarm.has_two_versions) throw;
+    return StartNewest({ErrorCode::kForeign, refused.what()});
+  }
   told_before_ = last_told_;
   world_.observer.OnTurnEnd(id_, program_->node());
   StopIfFailed();

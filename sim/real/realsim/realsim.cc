@@ -1,4 +1,5 @@
 // The simulator for the shipped programs: docs/internals/real-simulator.md.
+#include "sim/machine/banks.h"
 #include "sim/real/machine_deployment.h"
 #include "sim/real/realsim/ledgers.h"
 #include "sim/real/realsim/locks.h"
@@ -18,6 +19,11 @@ int main(int argc, char** argv) {
   fleet.percent = 15;
   WorkloadKind locks = RealKind("locks", MakeLockServers);
   locks.percent = 15;
-  return RunCommandLine(Workloads("realsim", {hosts, services, locks, fleet}),
+  WorkloadKind versions = RealKind("versions", [](World& world) {
+    const bool has_hosts = world.plan.chance.Of(Subject::kShare, 1).Chance(1, 2);
+    return (has_hosts ? MakeHosts : MakeServices)(world, banks::DrawUpgrade(world.plan.chance));
+  });
+  versions.percent = 10;
+  return RunCommandLine(Workloads("realsim", {hosts, services, locks, fleet, versions}),
                         {argv + 1, argv + argc});
 }
