@@ -72,9 +72,7 @@ class TypedClientsTest : public ServiceCluster {
  protected:
   template <class Logic>
   void StartOne() {
-    auto machine = std::make_unique<Typed<Logic>>();
-    machine->UseShapes(machine->Shapes());
-    services_['a'] = *Service::Start(OptionsOf('a'), std::move(machine));
+    services_['a'] = *Service::Start(OptionsOf('a'), std::make_unique<Typed<Logic>>());
     ASSERT_TRUE(Eventually(
         [this] { return services_['a']->AskForMembers().get()->levels.machine == Logic::kLevel; }));
   }
