@@ -34,8 +34,10 @@ class FirstState {
   // Reads no more rows than the first state has, and one.
   Likeness CompareWith(SqliteConnection& database) {
     const std::vector<std::string> first_tables = TablesOf(first_);
-    Likeness likeness =
-        DefinitionsOf(database) == DefinitionsOf(first_) ? Likeness::kSame : Likeness::kNoOtherRows;
+    Likeness likeness = DefinitionsOf(database) == DefinitionsOf(first_) &&
+                                CountersOf(database) == CountersOf(first_)
+                            ? Likeness::kSame
+                            : Likeness::kNoOtherRows;
     for (const std::string& table : TablesOf(database)) {
       const bool is_first = std::ranges::count(first_tables, table) > 0;
       const Rows first = is_first ? RowsOf(first_, table, SIZE_MAX) : Rows{};
@@ -74,6 +76,14 @@ class FirstState {
         "AND name NOT IN (SELECT name FROM pragma_table_list WHERE type = 'shadow') ORDER BY name");
     for (std::string& sql : all) sql = TokensOfSql(sql);
     return all;
+  }
+
+  // Of AUTOINCREMENT. They tell of rows that were deleted, whose ids must not be used again.
+  static std::vector<std::string> CountersOf(SqliteConnection& database) {
+    if (database.Select<int>("SELECT 1 FROM sqlite_schema WHERE name = 'sqlite_sequence'").empty())
+      return {};
+    return database.Select<std::string>(
+        "SELECT name || ' ' || seq FROM sqlite_sequence ORDER BY 1");
   }
 
   // A table whose SQL fails, as a generated column may, counts as one empty row.

@@ -173,8 +173,10 @@ class ProgramStatements {
     if (const char* why = traits.why_servers_differ)
       HasTerms() ? database_->FailAsWrong(sql, why) : database_->Tell(why, sql);
     if (rebuilt_) rebuilt_->OnStatement(sql);
+    // After a trigger, SQLite goes back to its count of the statement before. That must not be one
+    // of a checkpoint, which servers make at different times.
     if (IsInCall() && !traits.only_selects && !std::exchange(has_savepoint_, true))
-      database_->RunScript("SAVEPOINT quorate_command");
+      database_->RunScript("SAVEPOINT quorate_command; DELETE FROM quorate_note WHERE 0");
     return traits;
   }
 

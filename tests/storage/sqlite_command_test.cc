@@ -191,6 +191,25 @@ TEST_F(SqliteCommandTest, ChangesInATriggerCountsTheStatementBeforeIt) {
       "2");
 }
 
+TEST_F(SqliteCommandTest, ChangesInATriggerDoesNotCountTheLibrarysOwnWrites) {
+  Call(
+      Sql{"CREATE TRIGGER counts AFTER UPDATE ON accounts BEGIN "
+          "INSERT INTO notes(body) VALUES (changes()); END"});
+  ASSERT_EQ(database().WriteNote("the library's own row"), Status::Ok());
+  EXPECT_EQ(Call(Sql{"UPDATE accounts SET balance = 1", "SELECT group_concat(body) FROM notes"}),
+            "0,0");
+}
+
+TEST_F(SqliteCommandTest, AnOldDatabaseThatIsEmptyAgainGivesNoIdTwice) {
+  Found(
+      "CREATE TABLE jobs(id INTEGER PRIMARY KEY AUTOINCREMENT); CREATE TABLE born(at);"
+      "INSERT INTO born VALUES (datetime('now'))");
+  UseOldRules();
+  Call(Sql{"INSERT INTO jobs DEFAULT VALUES", "DELETE FROM jobs"});
+  UseNewRules();
+  EXPECT_EQ(Call(Sql{"INSERT INTO jobs DEFAULT VALUES RETURNING id"}), "2");
+}
+
 TEST_F(SqliteCommandTest, WhatDiffersBetweenServersIsWrongInACallButNotInAQuestionOrAnOldLog) {
   for (const char* sql :
        {"PRAGMA page_count", "PRAGMA main.freelist_count", "SELECT * FROM pragma_page_count",

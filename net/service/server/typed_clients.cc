@@ -30,7 +30,13 @@ void TypedClients::OnNotice(ConnectionId connection, std::string_view encoded) {
   TypedConnection& client = connections_[connection];
   client.current = nullptr;
   if (!notice || notice->number == 0 || notice->number > kShapesNumberMax) return;
-  if (!notice->shapes.empty()) client.by_number.at(notice->number) = Compare(notice->shapes);
+  if (!notice->shapes.empty()) {
+    // Otherwise requests could keep any number of shapes in memory.
+    const auto former = std::exchange(client.by_number.at(notice->number), Compare(notice->shapes));
+    if (former && std::ranges::count(client.by_number, former) == 0)
+      std::erase_if(client.unanswered,
+                    [&](const auto& each) { return each.second.client == former; });
+  }
   client.current = client.by_number.at(notice->number);
   client.cancelled_kind = notice->cancelled_kind;
   if (client.current && client.current->is_watched && !std::exchange(client.is_watched, true))

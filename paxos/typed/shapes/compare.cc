@@ -187,7 +187,9 @@ class ShapeComparison {
     const std::string recorded = NameOfShape(other_, other[position]);
     const std::string found = NameOfShape(own_, own[position]);
     if (recorded == found) return;
-    for (std::size_t i = 0; i < std::max(own.size(), other.size()); ++i) {
+    // A client's list may be very long, and a name is costly.
+    const std::size_t looked_at = std::min(std::max(own.size(), other.size()), 2 * own.size() + 16);
+    for (std::size_t i = 0; i < looked_at; ++i) {
       const std::string here = i < own.size() ? NameOfShape(own_, own[i]) : "";
       const std::string there = i < other.size() ? NameOfShape(other_, other[i]) : "";
       if (here == there) continue;
