@@ -78,6 +78,12 @@ TEST_F(ServiceFixturesTest, ADirectoryOfFormat6Opens) {
   EXPECT_EQ(*store.Ask("colour").get() + " " + *store.Ask("shape").get(), "red round");
 }
 
+TEST_F(ServiceFixturesTest, ADirectoryOfFormat7OpensWithItsTerms) {
+  const TypedClient<::Store> store = Started<::Store>(CopyOf("format7"));
+  EXPECT_EQ(*store.Ask("colour").get() + " " + *store.Ask("shape").get(), "red round");
+  EXPECT_TRUE(Eventually([&] { return services_['a']->status().is_level_held; }));
+}
+
 // The typed machine of tests/embed/upgraded.cc.
 struct Ids {
   enum class Id : std::uint64_t {};
