@@ -49,7 +49,7 @@ TEST_F(SnapshotTest, AServerThatWasAwayGetsTheStateInPlaceOfTheLog) {
   const auto held = Acquire("held", "10m");
   ASSERT_TRUE(held.has_value());
   ASSERT_TRUE(Eventually([&] {  // nothing is cut until all are known to understand snapshots
-    return ReadAll(std::filesystem::path(node_dir(2)) / "identity").find("format 6") !=
+    return ReadAll(std::filesystem::path(node_dir(2)) / "identity").find("format 7") !=
            std::string::npos;
   }));
   KillNode(2);
