@@ -151,7 +151,7 @@ Status History::OnCall(const ServiceMachine& machine, const CallContext& context
     // A call that has come before its level is refused by every program.
     if (is_unreadable && !machine.CanRead(machine.UnderstoodLevel(), call).value_or(false))
       OnUnexplained(index);
-    if (is_unreadable && index <= kept_.last) PassOver(context, call);
+    if (is_unreadable && index <= kept_.last && !has_shapes_) PassOver(context, call);
     if (is_unreadable && index > kept_.last) kept_.unreadable.push_back(index);
     if (index > kept_.last) Append(index, reply);
     return Status::Ok();

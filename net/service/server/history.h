@@ -65,6 +65,8 @@ class History {
 
   // kForeign: it has another first state, or cannot read a sample.
   Status CheckMachine(ServiceMachine& machine);
+  // While the log has shapes, all servers refuse the same calls, so none can miss an effect [U3].
+  void OnShapes(std::string_view agreed) { has_shapes_ = !agreed.empty(); }
   // Before each command.
   void OnCommand(CommandIndex index);
   // After each call. kForeign: an earlier run has understood it, or has given another reply. This
@@ -142,6 +144,7 @@ class History {
   std::uint64_t next_warning_ = 0;  // at that many; never in the replay
   std::set<CommandIndex> owed_;     // of `kept_.passed_over`, those that this program can read
   bool takes_samples_ = false;
+  bool has_shapes_ = false;
   bool accepts_changes_ = false;
   bool has_replay_file_ = false;
   bool has_news_ = false;

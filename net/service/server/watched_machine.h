@@ -90,8 +90,14 @@ class WatchedMachine final : public ServiceMachine {
   [[nodiscard]] const paxos::detail::OwnShapes* own_shapes() const override {
     return machine_->own_shapes();
   }
-  void UseShapes(std::string_view agreed) override { machine_->UseShapes(agreed); }
-  void OnNewShapes(std::string_view agreed) override { machine_->OnNewShapes(agreed); }
+  void UseShapes(std::string_view agreed) override {
+    if (history_ != nullptr) history_->OnShapes(agreed);
+    machine_->UseShapes(agreed);
+  }
+  void OnNewShapes(std::string_view agreed) override {
+    if (history_ != nullptr) history_->OnShapes(agreed);
+    machine_->OnNewShapes(agreed);
+  }
 
  private:
   // One of the user's functions, and what to do if it is slow or throws.

@@ -219,6 +219,13 @@ TEST_F(HistoryGapTest, U2_TheRightProgramGoesOnIfItAppliesThatCallAgain) {
   EXPECT_EQ(Apply(5), "");
 }
 
+TEST_F(HistoryGapTest, U3_ACallThatTheShapesHaveKeptOutIsNotMissedLater) {
+  history_->OnShapes("agreed");
+  EXPECT_EQ(Apply(3), "");
+  RestartWith<Before>();
+  EXPECT_EQ(Apply(5), "");
+}
+
 TEST_F(HistoryGapTest, U2_NonsenseInAGapStopsNoProgram) {
   EXPECT_EQ(Apply(3, "nonsense"), "");
   RestartWith<Before>();
