@@ -8,7 +8,6 @@
 
 #include <array>
 #include <chrono>
-#include <list>
 #include <map>
 #include <set>
 
@@ -30,10 +29,34 @@ struct Field {
 using Schema = std::array<std::vector<Field>, kDepths>;
 const Schema* schema = nullptr;
 
+struct Tree {
+  std::vector<Tree> children;
+  void serialize(auto& archive, unsigned /*version*/) { archive& children; }
+};
+
+template <std::size_t kDepth>
+struct Left;
+template <std::size_t kDepth>
+struct Right;
+template <std::size_t kDepth>
+struct Renamed;
+
+template <std::size_t kNext>
+using Types =
+    std::tuple<std::int32_t, std::uint32_t, long, long long, double, std::string,
+               std::chrono::seconds, std::chrono::milliseconds, std::vector<int>,
+               std::vector<long long>, std::set<int>, std::vector<long>, std::optional<int>,
+               std::map<int, std::string>, std::array<int, 2>, std::array<int, 3>,
+               std::pair<int, long>, Tree, Left<kNext>, Renamed<kNext>, std::optional<Left<kNext>>,
+               std::variant<Left<kNext>, Right<kNext>>, std::variant<Renamed<kNext>, Right<kNext>>,
+               std::variant<Left<kNext>, Right<kNext>, int>,
+               std::variant<Right<kNext>, Left<kNext>>>;
+
 template <std::size_t kDepth>
 struct Drawn {
   template <class Archive>
   void serialize(Archive& archive, unsigned version);
+  std::conditional_t<kDepth == kDepths, std::monostate, Types<kDepth + 1>> values;
 };
 // Three names for one shape.
 template <std::size_t kDepth>
@@ -43,22 +66,12 @@ struct Right : Drawn<kDepth> {};
 template <std::size_t kDepth>
 struct Renamed : Drawn<kDepth> {};
 
-template <std::size_t kNext>
-using Types =
-    std::tuple<std::int32_t, std::uint32_t, long, long long, double, std::string,
-               std::chrono::seconds, std::chrono::milliseconds, std::vector<int>, std::list<int>,
-               std::set<int>, std::vector<long>, std::optional<int>, std::map<int, std::string>,
-               std::array<int, 2>, std::array<int, 3>, std::pair<int, long>, std::vector<Left<0>>,
-               Left<kNext>, Renamed<kNext>, std::optional<Left<kNext>>,
-               std::variant<Left<kNext>, Right<kNext>>, std::variant<Renamed<kNext>, Right<kNext>>,
-               std::variant<Left<kNext>, Right<kNext>, int>,
-               std::variant<Right<kNext>, Left<kNext>>>;
 constexpr std::size_t kTypes = std::tuple_size_v<Types<0>>;
 constexpr std::size_t kFirstWithNext = 18;  // this type and the later ones have the next class
 // The second type reads what the first has written, with the same meaning. Of the changes between
 // two types, these and their reverses are not drawn as harmful.
 const std::vector<std::pair<std::size_t, std::size_t>> kHarmless = {
-    {2, 3}, {8, 9}, {18, 19}, {21, 22}, {21, 23}};
+    {2, 3}, {11, 9}, {18, 19}, {21, 22}, {21, 23}};
 constexpr std::size_t kRenamedVariant = 22;
 constexpr std::size_t kLongerVariant = 23;
 
@@ -72,7 +85,6 @@ void Drawn<kDepth>::serialize([[maybe_unused]] Archive& archive, unsigned /*vers
         if (field.since == 2) archive& Since<2>(value);
         if (field.since == 3) archive& Since<3>(value);
       };
-      Types<kDepth + 1> values{};
       std::size_t type = 0;
       std::apply([&](auto&... value) { ((type++ == field.type ? visit(value) : void()), ...); },
                  values);
@@ -93,11 +105,19 @@ struct InReply {
   Left<0> Apply(int /*call*/) { return {}; }
 };
 
+template <std::uint32_t kProgramLevel>
+struct InState : Left<0> {
+  static constexpr std::uint32_t kLevel = kProgramLevel;
+  using Call = int;
+  void Apply(int /*call*/) {}
+};
+
 // Through their bytes, as they come from the log.
 template <class Logic>
 detail::ProgramShapes ShapesOf(const Schema& drawn) {
   schema = &drawn;
   detail::ShapeBuilder builder = detail::BuildKinds<Logic>();
+  if constexpr (std::is_base_of_v<Left<0>, Logic>) detail::AddStateShape<Logic>(builder);
   return *detail::DecodeShapes(detail::EncodeShapes(builder.shapes()));
 }
 
@@ -199,6 +219,14 @@ TEST(RandomShapesTest, U3_OnlyChangesOfMeaningInACallAreRefused) {
 
 TEST(RandomShapesTest, U3_OnlyChangesOfMeaningInAReplyAreRefused) {
   ExpectOnlyChangesOfMeaningRefused<InReply>();
+}
+
+TEST(RandomShapesTest, U3_OnlyChangesOfMeaningInAStateAreRefused) {
+  // The classes of a state are known only in a program that saves them.
+  const Schema empty;
+  schema = &empty;
+  EXPECT_EQ(Typed<InState<3>>().Restore(Typed<InState<2>>().Snapshot()), Status::Ok());
+  ExpectOnlyChangesOfMeaningRefused<InState>();
 }
 
 }  // namespace random_shapes_test
