@@ -9,6 +9,8 @@ namespace {
 
 // An operator who has given up must not leave a node that ignores all checks.
 constexpr Duration kKeepingAfterRequest = std::chrono::seconds{10};
+// A member that hangs is not waited for. The others tell their prefix each second.
+constexpr Duration kSilenceOfLoaderMax = std::chrono::seconds{3};
 
 // Before the log is at kTermsLevel, only a peer's release is known.
 bool RunsOwnProgram(const ReplicaView& view, const LogChecks& peers, NodeId node) {
@@ -91,6 +93,7 @@ void Divergence::Keep(const ReplicaView& view, std::uint64_t token) {
 void Divergence::OnKept(const ReplicaView& view, NodeId by) {
   if (by == view.self()) keeps_until_ = Instant::min();
   kept_at_ = view.learner.delivered();
+  kept_time_ = view.now;
   is_marked_ = is_disputed_ = false;
   replies_.Forget();
 }
@@ -101,9 +104,11 @@ ChangeAnswer Divergence::ProgressOfKeeping(const ReplicaView& view, const LogChe
   std::string own;
   std::string awaited;
   for (const MemberInfo& member : view.KnownMembers().members) {
+    const Instant heard = std::max(kept_time_, peers.WhenHeard(member.node));
+    const bool is_up = view.upgrade.ToldBy(member.node) && view.now - heard < kSilenceOfLoaderMax;
     if (member.node == view.self())
       own = TitleOf(member);
-    else if (view.upgrade.ToldBy(member.node) && peers.PrefixOf(member.node) < kept_at_)
+    else if (is_up && peers.PrefixOf(member.node) < kept_at_)
       awaited += (awaited.empty() ? "" : ", ") + TitleOf(member);
   }
   if (!awaited.empty()) return {ChangeState::kUnderWay, "its state is loaded by " + awaited};

@@ -76,7 +76,8 @@ class Divergence {
     ar& Named("replies", d.replies_) & Named("applied", d.applied_) &
         Named("is_marked", d.is_marked_) & Named("is_disputed", d.is_disputed_) &
         Named("marked_at", d.marked_at_) & Named("token", d.token_) &
-        Named("keeps_until", d.keeps_until_) & Named("kept_at", d.kept_at_);
+        Named("keeps_until", d.keeps_until_) & Named("kept_at", d.kept_at_) &
+        Named("kept_time", d.kept_time_);
   }
 
  private:
@@ -92,6 +93,7 @@ class Divergence {
   std::uint64_t token_ = 0;  // of the last request to keep this state
   Instant keeps_until_ = Instant::min();
   Slot kept_at_;
+  Instant kept_time_{};
 };
 
 }  // namespace paxos::detail

@@ -106,6 +106,7 @@ void LogChecks::On(const ReplicaView& view, NodeId from, const LogCheck& check) 
   differing_.erase(from);
   if (check.differs) differing_.insert(from);
   Heard& heard = heard_[from];
+  heard.at = view.now;
   heard.prefix = std::max(heard.prefix, check.prefix);
   if (check.position.levels.core >= kTermsLevel) heard.program = check.program;
   // [C4] The checksum of an earlier program must not be taken for one of this.
@@ -133,6 +134,11 @@ ComparedState LogChecks::StateOf(NodeId peer) const {
 Slot LogChecks::PrefixOf(NodeId peer) const {
   const auto heard = heard_.find(peer);
   return heard == heard_.end() ? Slot{} : heard->second.prefix;
+}
+
+Instant LogChecks::WhenHeard(NodeId peer) const {
+  const auto heard = heard_.find(peer);
+  return heard == heard_.end() ? Instant::min() : heard->second.at;
 }
 
 std::optional<ProgramId> LogChecks::ProgramOf(NodeId peer) const {

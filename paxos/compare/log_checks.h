@@ -41,6 +41,7 @@ class LogChecks {
   // ---- as a peer has told last
   [[nodiscard]] ComparedState StateOf(NodeId peer) const;
   [[nodiscard]] Slot PrefixOf(NodeId peer) const;
+  [[nodiscard]] Instant WhenHeard(NodeId peer) const;
   // None unless it is connected, and the log is at kTermsLevel.
   [[nodiscard]] std::optional<ProgramId> ProgramOf(NodeId peer) const;
 
@@ -64,8 +65,9 @@ class LogChecks {
     ComparedState state{};
     std::optional<ProgramId> program{};
     std::uint32_t build = 0;  // of the last program, also while it is not connected
+    Instant at{};
     friend bool operator==(const Heard&, const Heard&) = default;
-    friend PAXOS_SERIALIZE(Heard, prefix, state, program, build);
+    friend PAXOS_SERIALIZE(Heard, prefix, state, program, build, at);
   };
 
   // The group is on trunks, and all its logs are equal and stand still.
