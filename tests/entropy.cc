@@ -46,8 +46,9 @@ const layering::Files& SimulatedFiles() {
           .And({"paxos/.*", "sim/.*"})
           .Except({"paxos/large_string\\.cc", "paxos/(threads|wakeups)\\.h",
                    "paxos/typed/call_archive\\..*", "paxos/typed/state_archive\\..*",
-                   "paxos/typed/standard_types\\.h", "paxos/typed/state/.*", "paxos/stack\\..*",
-                   "sim/paxsim/.*", "sim/real/.*", "sim/tools/.*", "sim/machine/folders\\..*"});
+                   "paxos/typed/shapes/call_shapes\\.h", "paxos/typed/standard_types\\.h",
+                   "paxos/typed/state/.*", "paxos/stack\\..*", "sim/paxsim/.*", "sim/real/.*",
+                   "sim/tools/.*", "sim/machine/folders\\..*"});
   return files;
 }
 

@@ -467,6 +467,7 @@ void Replica::LeadIfReady() {
     return Campaign(now_);
   }
   PAXOS_CHECK("C2", learner_.delivered() == learner_.prefix(), learner_.delivered());
+  PAXOS_CHECK("C5", !Differs(), proposer_.ballot());
   proposer_.Lead(voters(), learner_.prefix(), learner_.position().log_time);
   leadership_.emplace(options_);
   election_.OnLeading(everyone(), now_);
