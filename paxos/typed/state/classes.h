@@ -63,6 +63,7 @@ template <class T>
   StateOutput* const ours = StateOutput::Of(archive);
   if (ours == nullptr) return kVersion;
   const std::type_info* element = nullptr;
+  // NOLINTNEXTLINE(bugprone-sizeof-expression): an element may be a pointer
   if constexpr (requires { sizeof(typename T::value_type); })
     element = &typeid(typename T::value_type);
   if constexpr (OrderedNodes<T> || HashedNodes<T>) NoteOrder(*ours, *object);

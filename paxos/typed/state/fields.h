@@ -87,6 +87,7 @@ template <class T>
 bool TakesOverSave([[maybe_unused]] binary_oarchive& archive, [[maybe_unused]] const T& value) {
   if constexpr (!Wrapper<T>) {
     if (SavedFields* const notes = SavedFields::Of(archive)) {
+      // NOLINTNEXTLINE(bugprone-sizeof-expression): a field may be a pointer
       notes->Note(std::addressof(value), sizeof(T), typeid(T), kDescribe<T>);
       return true;
     }
@@ -107,6 +108,7 @@ template <class T>
 bool TakesOverLoad([[maybe_unused]] binary_iarchive& archive, [[maybe_unused]] const T& value) {
   if constexpr (!Wrapper<T>) {
     if (LoadedFields* const notes = LoadedFields::Of(archive)) {
+      // NOLINTNEXTLINE(bugprone-sizeof-expression): a field may be a pointer
       notes->Note(std::addressof(value), sizeof(T), typeid(T), nullptr);
       return true;
     }
