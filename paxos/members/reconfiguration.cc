@@ -122,11 +122,15 @@ void Reconfiguration::TendProof(const ReplicaView& view, const Followers& follow
   proof_.reset();
 }
 
-bool Reconfiguration::MayPromoteReadReplica(const ReplicaView& view) const {
-  return std::ranges::any_of(view.configurations().newest().members, [&](const MemberInfo& member) {
-    return member.role == MemberRole::kReadReplica &&
-           (!KnowsNewestMembers(view) || (next_ && next_->IsVoter(member.node)));
-  });
+Membership Reconfiguration::WithComingVoters(const ReplicaView& view,
+                                             const Membership& nodes) const {
+  std::vector<NodeId> all = nodes.voters();
+  for (const MemberInfo& member : view.configurations().newest().members) {
+    if (member.role != MemberRole::kReadReplica || nodes.Lists(member.node)) continue;
+    if (!KnowsNewestMembers(view) || (next_ && next_->IsVoter(member.node)))
+      all.push_back(member.node);
+  }
+  return Membership(std::move(all));
 }
 
 void Reconfiguration::Want(const ReplicaView& view, Configuration next,

@@ -28,8 +28,8 @@ class Reconfiguration {
   // and there is nothing to propose for them.
   bool Settle(const ReplicaView& view, const Followers& followers);
 
-  // [M2] Whether an entry that is not chosen yet may give a read replica a vote.
-  [[nodiscard]] bool MayPromoteReadReplica(const ReplicaView& view) const;
+  // [M2] `nodes`, and the read replicas to which an entry that is not chosen yet may give a vote.
+  [[nodiscard]] Membership WithComingVoters(const ReplicaView& view, const Membership& nodes) const;
 
   // [M3] Other voters first prove their disks, by votes in the slots below EndOfProof.
   [[nodiscard]] Slot EndOfProof() const { return proof_ ? proof_->end_of_slots() : Slot{}; }

@@ -861,8 +861,8 @@ void Replica::On(NodeId /*from*/, const ReadLeaseEnd& message) {
 // at every heartbeat, so the raise must go ahead of the commands, or the log would never be cut.
 void Replica::RaiseIfUnderstoodBy(const Membership& nodes) {
   const Ballot ballot = proposer_.leading()->ballot;
-  const bool needs_all = leadership_->reconfiguration.MayPromoteReadReplica(view());
-  const auto to = upgrade_.Next(needs_all ? everyone() : nodes, learner_.position().levels, ballot);
+  const auto to = upgrade_.Next(leadership_->reconfiguration.WithComingVoters(view(), nodes),
+                                learner_.position().levels, ballot);
   if (!to) return;
   if (proposer_.ProposeAlone(now_, learner_.prefix(), RaiseCommand(*to)))
     upgrade_.OnRaised(*to, ballot);
