@@ -15,6 +15,13 @@ bool HasStepAhead(const ReplicaView& view, const Outbox& outbox) {
   return view.machine.is_pausing || work.checkpoint || work.restore;
 }
 
+// [U3] Without the agreed shapes, the state would be saved in a form that only this program reads.
+// In a new cluster they are the first command.
+bool AwaitsTerms(const ReplicaView& view) {
+  return view.options.program.shapes != 0 && view.level() >= kTermsLevel &&
+         view.learner.position().last_index == CommandIndex{};
+}
+
 // In this time, a node that gets no snapshot has asked each member.
 Duration TimeToAskAround(const ReplicaView& view) {
   return 8 * (std::ssize(view.everyone().voters()) + 2) * view.options.retransmit_interval;
@@ -43,7 +50,7 @@ void StoredLog::OnDelivered(Slot slot, const Entry& entry) {
 void StoredLog::TakeSnapshotIfDue(const ReplicaView& view, Outbox& outbox) {
   if (view.learner.IsHealing()) return;
   if (checkpoints_) return CheckpointIfDue(view, outbox);
-  if (view.level() < kSnapshotLevel || !compaction_.IsDue(view.now)) return;
+  if (view.level() < kSnapshotLevel || !compaction_.IsDue(view.now) || AwaitsTerms(view)) return;
   compaction_.OnTaken(view.learner.delivered());
   outbox.snapshots().take = view.BehindDelivered();
 }
