@@ -167,7 +167,9 @@ RunReport Simulate(const Swarm& swarm, Workload& workload,
       constexpr Duration kPauseMax = seconds{31};
       if (cluster.swarm().classes.Has(FaultClass::kFullLog))
         RunUntil(cluster, cluster.now() + kPauseMax);
-      AwaitDisks(cluster, &Cluster::WhoHeals, TimeToHeal(cluster) + kPauseMax,
+      // A slot that survives only as a vote needs a leader, and so the end of those waits.
+      AwaitDisks(cluster, &Cluster::WhoHeals,
+                 TimeToHeal(cluster) + TimeToWaitForAbsent(cluster) + kPauseMax,
                  "does not get what it has lost");
       AwaitSettlement(cluster, swarm, workload);
       AwaitDisks(cluster, &Cluster::WhoIsDamaged, 2 * Disk::kCheckTimeMax + kPauseMax,

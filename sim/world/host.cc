@@ -101,8 +101,10 @@ Status Host::OpenAndGreet() {
     opened = {ErrorCode::kForeign, refused.what()};
   }
   const auto levels_on = opened.ok() && world_.workload.IsOnDisk() ? LevelsInForceOn : LevelsOn;
+  // [H1] A node that heals has read only up to the damage. It ends where it understands no more.
+  const bool heals = opened.ok() && program_->node().replica().IsHealing();
   const bool is_understood =
-      !HasUpgrades(world_.swarm) || options_.levels.Cover(levels_on(disk_.image()));
+      !HasUpgrades(world_.swarm) || heals || options_.levels.Cover(levels_on(disk_.image()));
   PAXOS_CHECK("U1", !opened.ok() || is_understood, id_, options_.levels);
   if (world_.swarm.has_two_versions && opened.code() == ErrorCode::kForeign) return opened;
   // [K2] Its database is not rolled back with the log.

@@ -101,8 +101,11 @@ void HostOutputs::OnRole() {
 
 // [INV-25] The disk failed (74), or holds what cannot be read (65).
 void HostOutputs::OnFailed(const Status& why) {
+  // [U1] Only a node that heals finds out after its start that its log is too new.
+  const bool is_too_new =
+      why.code() == ErrorCode::kForeign && !host_.disk().IsSound() && !host_.RunsNewest();
   const bool is_damage = why.code() == ErrorCode::kDamaged && !host_.disk().IsSound();
-  PAXOS_CHECK("INV-25", why.code() == ErrorCode::kIo || is_damage, id_, why);
+  PAXOS_CHECK("INV-25", why.code() == ErrorCode::kIo || is_damage || is_too_new, id_, why);
   world_.workload.OnEnd(id_, why);
 }
 
