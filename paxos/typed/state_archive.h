@@ -125,14 +125,14 @@ Result<StateNotes> WriteState(const State& state, std::uint32_t level,
 // Throws StateTooDeep, and then leaves `snapshot` as it was.
 template <class State>
 Status LoadOnThisStack(State& state, StateHeading heading, LoadPurpose purpose,
-                       StateSource& snapshot) {
+                       ConversionWatch* watch, StateSource& snapshot) {
   constexpr const char* kAdvice =
       ". If you have changed a class of the state, raise its BOOST_CLASS_VERSION, and let its "
       "serialize read the older versions too";
   StateSource rest = snapshot;
   SourceBuffer buffer(rest);
   try {
-    StateInput archive(buffer, heading, purpose);
+    StateInput archive(buffer, heading, purpose, watch);
     archive >> state;
     if (HasForeignLongDouble(archive, buffer)) {
       return {ErrorCode::kForeign,
@@ -158,7 +158,8 @@ Status LoadOnThisStack(State& state, StateHeading heading, LoadPurpose purpose,
 // is why a process tries the small stack in vain only once.
 template <class State>
 Result<std::unique_ptr<State>> LoadState(std::uint32_t level, StateSource& snapshot,
-                                         LoadPurpose purpose = LoadPurpose::kRestore) {
+                                         LoadPurpose purpose = LoadPurpose::kRestore,
+                                         ConversionWatch* watch = nullptr) {
   const Result<StateHeading> heading = CheckWriter(snapshot, {.level = level});
   if (!heading) return heading.error();
   static std::atomic<bool> needs_large_stack = false;
@@ -166,7 +167,7 @@ Result<std::unique_ptr<State>> LoadState(std::uint32_t level, StateSource& snaps
   const auto load = [&]() -> Status {
     try {
       state = std::make_unique<State>();
-      return LoadOnThisStack(*state, *heading, purpose, snapshot);
+      return LoadOnThisStack(*state, *heading, purpose, watch, snapshot);
     } catch (const StateTooDeep& deep) {
       needs_large_stack = true;
       return {ErrorCode::kOverloaded, deep.what()};

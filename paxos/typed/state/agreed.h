@@ -61,15 +61,15 @@ class AgreedState {
     }
     terms.layout = &*layout_;
     if (layout_->classes.empty()) return SaveState(state, level(), terms, sink);
-    const Result<Former> former = ToFormerVersions(state, terms);
+    StateLayout added = AddedFieldsOnly();
+    const Result<Former> former = ToFormerVersions(state, terms, added);
     return former ? sink(former->bytes) : former.error();
   }
 
   // Before new shapes take effect. Null: the state has nothing that a snapshot would drop.
   [[nodiscard]] Restored WithoutNewFields(const State& state) const {
-    const StateLayout added = AddedFieldsOnly();
-    if (!added.classes.empty()) {
-      Result<Former> former = ToFormerVersions(state, {.layout = &added});
+    if (StateLayout added = AddedFieldsOnly(); !added.classes.empty()) {
+      Result<Former> former = ToFormerVersions(state, {.layout = &added}, added);
       if (former) return std::move(former->state);
     }
     if (level() >= kLevel) return nullptr;
@@ -129,8 +129,19 @@ class AgreedState {
     return digest;
   }
 
-  Result<Former> ToFormerVersions(const State& state, const StateOutput::Terms& terms) const {
-    const StateLayout added = AddedFieldsOnly();
+  // It takes the classes out of `added` that turn out to be converted.
+  Result<Former> ToFormerVersions(const State& state, const StateOutput::Terms& terms,
+                                  StateLayout& added) const {
+    for (;;) {
+      ConversionWatch watch(added);
+      Result<Former> former = SaveAndLoad(state, terms, added, watch);
+      if (watch.found().empty()) return former;
+      for (const std::type_index& type : watch.found()) added.classes.erase(type);
+    }
+  }
+
+  Result<Former> SaveAndLoad(const State& state, const StateOutput::Terms& terms,
+                             const StateLayout& added, ConversionWatch& watch) const {
     Result<Restored> copy = CopyState(state, level(), LoadPurpose::kRestore);
     if (!copy) return copy.error();
     const Result<std::size_t> expected = DigestOf(**copy, added);
@@ -139,7 +150,7 @@ class AgreedState {
     if (!bytes) return bytes.error();
     copy->reset();
     StateSource source(*bytes);
-    Result<Restored> loaded = LoadState<State>(kLevel, source);
+    Result<Restored> loaded = LoadState<State>(kLevel, source, LoadPurpose::kRestore, &watch);
     const Result<std::size_t> found = loaded ? DigestOf(**loaded, added) : loaded.error();
     if (expected && found && *expected == *found)
       return Former{*std::move(bytes), *std::move(loaded)};

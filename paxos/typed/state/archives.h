@@ -318,8 +318,12 @@ enum class LoadPurpose : std::uint8_t { kRestore, kTrial };
 
 class StateInput final : public binary_iarchive {
  public:
-  StateInput(std::streambuf& buffer, StateHeading heading, LoadPurpose purpose)
-      : binary_iarchive(buffer, boost::archive::no_codecvt), heading_(heading), purpose_(purpose) {}
+  StateInput(std::streambuf& buffer, StateHeading heading, LoadPurpose purpose,
+             ConversionWatch* watch)
+      : binary_iarchive(buffer, boost::archive::no_codecvt),
+        heading_(heading),
+        purpose_(purpose),
+        watch_(watch) {}
 
   // Null for an archive of the program's own.
   static StateInput* Of(binary_iarchive& archive) {
@@ -329,6 +333,7 @@ class StateInput final : public binary_iarchive {
   [[nodiscard]] StateForm form() const { return heading_.form; }
   [[nodiscard]] std::uint32_t level() const { return heading_.level; }
   [[nodiscard]] bool is_trial() const { return purpose_ == LoadPurpose::kTrial; }
+  [[nodiscard]] ConversionWatch* watch() const { return watch_; }  // mostly null
 
   void OnSubnormalQuad() { has_subnormal_quad_ = true; }  // see long_doubles.h
   [[nodiscard]] bool has_subnormal_quad() const { return has_subnormal_quad_; }
@@ -336,6 +341,7 @@ class StateInput final : public binary_iarchive {
  private:
   const StateHeading heading_;
   const LoadPurpose purpose_;
+  ConversionWatch* const watch_;
   bool has_subnormal_quad_ = false;
 };
 

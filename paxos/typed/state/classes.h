@@ -82,6 +82,14 @@ inline void AfterClass(binary_oarchive& archive) {
                      ", which is above this program's BOOST_CLASS_VERSION: upgrade this server");
 }
 
+template <class T>
+[[gnu::noinline]] void LoadFormerVersion(binary_iarchive& archive, T& object, unsigned version) {
+  const auto load = [&] { boost::serialization::serialize_adl(archive, object, version); };
+  const StateInput* const ours = StateInput::Of(archive);
+  if (ours == nullptr || ours->watch() == nullptr) return load();
+  ours->watch()->Load(typeid(T), std::addressof(object), load);
+}
+
 }  // namespace paxos::detail
 
 namespace boost::archive::detail {
@@ -125,6 +133,10 @@ class iserializer<binary_iarchive, T> : public basic_iserializer {
   BOOST_DLLEXPORT void load_object_data(basic_iarchive& ar, void* x,
                                         unsigned file_version) const override BOOST_USED {
     auto& archive = static_cast<binary_iarchive&>(ar);
+    if constexpr (serialization::version<T>::value > 0) {
+      if (file_version < serialization::version<T>::value)
+        return paxos::detail::LoadFormerVersion(archive, *static_cast<T*>(x), file_version);
+    }
     if (file_version > serialization::version<T>::value && paxos::detail::StateInput::Of(archive))
       paxos::detail::RefuseNewerVersion(typeid(T), file_version);
     serialization::serialize_adl(archive, *static_cast<T*>(x), file_version);

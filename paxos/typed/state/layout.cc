@@ -97,6 +97,21 @@ Status CheckOneToOne(const ProgramShapes& own, const ProgramShapes& agreed) {
 
 }  // namespace
 
+void ConversionWatch::Load(const std::type_info& type, const void* object,
+                           const std::function<void()>& load) {
+  const auto former = layout_.classes.find(type);
+  if (former == layout_.classes.end()) return load();
+  const auto memory = [&] {
+    std::string bytes;
+    for (const auto& [offset, size] : former->second.new_members)
+      bytes.append(static_cast<const char*>(object) + offset, size);
+    return bytes;
+  };
+  const std::string before = memory();
+  load();
+  if (memory() != before) found_.insert(type);
+}
+
 Status CheckReadsState(const OwnShapes& own, const ProgramShapes& agreed) {
   ProgramShapes ours{.level = own.shapes.level, .types = own.shapes.types};
   ProgramShapes theirs{.level = agreed.level, .types = agreed.types};

@@ -4,10 +4,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <typeindex>
+#include <utility>
+#include <vector>
 
 #include "paxos/typed/shapes/cursor.h"
 
@@ -23,6 +26,8 @@ struct FormerClass {
   unsigned version = 0;
   std::optional<std::size_t> field_count{};  // in the agreed shapes; none if some are unseen
   Change change = Change::kUnwritable;
+  // With kAddsFields: the offset and the size of each member that the former version lacks.
+  std::vector<std::pair<std::size_t, std::size_t>> new_members{};
 };
 
 struct StateLayout {
@@ -30,6 +35,21 @@ struct StateLayout {
   std::map<std::type_index, FormerClass> classes{};
   std::map<std::type_index, std::size_t> alternative_counts{};  // of variants that have grown
   std::set<std::type_index> new_exports{};
+};
+
+// Finds the classes of `layout` whose `serialize` computes a new field when it loads the former
+// version. That is a conversion, since the program may keep only the new field up to date.
+class ConversionWatch {
+ public:
+  explicit ConversionWatch(const StateLayout& layout) : layout_(layout) {}
+
+  // `load` loads the former version into `object`, which has just been constructed.
+  void Load(const std::type_info& type, const void* object, const std::function<void()>& load);
+  [[nodiscard]] const std::set<std::type_index>& found() const { return found_; }
+
+ private:
+  const StateLayout& layout_;
+  std::set<std::type_index> found_;
 };
 
 // The `form` of a shape begins so if Boost writes nothing about the type itself.

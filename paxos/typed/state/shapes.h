@@ -110,6 +110,8 @@ class StateShapeFinder {
         former->change = OnlyAddsFields(*known, object, version, {saved, newest})
                              ? FormerClass::Change::kAddsFields
                              : FormerClass::Change::kConverts;
+        if (former->change == FormerClass::Change::kAddsFields)
+          NoteNewMembers(object, {saved, newest}, *former);
       }
       next = saved;
     }
@@ -219,6 +221,15 @@ class StateShapeFinder {
       return memory() == before;
     } catch (...) {
       return false;
+    }
+  }
+
+  static void NoteNewMembers(Object object, const TwoVersions& fields, FormerClass& former) {
+    for (const Field& field : fields.newest.seen) {
+      if (std::ranges::count(fields.former.seen, field) > 0) continue;
+      former.new_members.emplace_back(
+          static_cast<char*>(field.noted.address) - static_cast<char*>(object.address),
+          field.noted.bytes);
     }
   }
 

@@ -23,6 +23,7 @@ enum class Is : std::uint8_t {
   kScaling,     // it counts cents in the old field
   kScalingOnLoad,
   kMoving,     // it keeps the sum in the new field only
+  kWidening,   // so does this one, which leaves the old field as it is and converts only on loading
   kDeriving,   // the new field follows from the old one
   kReplacing,  // it reads the old field into a variable
 };
@@ -30,7 +31,7 @@ enum class Is : std::uint8_t {
 template <Is kIs>
 struct Account {
   void Add(int amount) {
-    if (kIs == Is::kMoving)
+    if (kIs == Is::kMoving || kIs == Is::kWidening)
       calls += amount;
     else if (kIs == Is::kDeriving)
       calls = 2 * (sum += amount);
@@ -57,6 +58,7 @@ struct Account {
     if (kIs == Is::kScaling || (kIs == Is::kScalingOnLoad && Archive::is_loading::value))
       sum *= 100;
     if (kIs == Is::kMoving) calls += std::exchange(sum, 0);
+    if (kIs == Is::kWidening && Archive::is_loading::value) calls = sum;
     if (kIs == Is::kDeriving) calls = 2 * sum;
     if (kIs == Is::kReplacing) sum = former;
   }
@@ -186,6 +188,17 @@ TEST(ConvertedStateTest, U3_WhatWouldNotComeBackIsSavedOnlyAfterTheAgreement) {
 TEST(ConvertedStateTest, U3_WhatCannotBeWrittenIsSavedOnlyAfterTheAgreement) {
   ExpectToLoseNothing<Is::kReplacing>("cannot write version 0 of going_back_test::Account");
   ExpectToLoseNothing<Is::kSplitBlind>("cannot write version 0");
+}
+
+TEST(ConvertedStateTest, U3_ANewFieldThatIsComputedOnLoadingIsNeverDropped) {
+  Typed<Bank<Is::kWidening>> machine;
+  ASSERT_EQ(machine.Restore(OldSnapshot()), Status::Ok());
+  machine.UseShapes(Old().Shapes());
+  EXPECT_EQ(*Save(machine), OldSnapshot());
+  Add(machine, 3);
+  EXPECT_TRUE(IsRefused(Save(machine), "which serialize converts"));
+  machine.OnNewShapes(machine.Shapes());
+  EXPECT_EQ(machine.logic().total.calls, 10);
 }
 
 TEST(ConvertedStateTest, U3_AConversionThatLosesNothingAllowsGoingBack) {
