@@ -10,6 +10,9 @@ namespace {
 
 constexpr Duration kClockErrorMax = milliseconds{100};
 constexpr int kTimeoutsOfFounding = 4;
+// A member that has just given its snapshot to a peer saves no other for four election time-outs.
+constexpr int kTimeoutsBetweenComparisons = 5;
+constexpr int kComparisonsMax = 4;
 
 Command CommandOf(const Agreement& agreement) { return kAgreementFollows + Encode(agreement); }
 
@@ -57,12 +60,32 @@ std::optional<Command> TermsKeeper::Follow(Instant now, const Terms& terms, Comm
   // [C4] A call may do something else in a new program, and give the same reply.
   const bool is_rising = may_rise && levels().machine < options.levels.machine;
   if (!own_.compares_states || next.build == options.program.build || is_rising ||
-      !DoAllHave(&ProgramId::build))
+      !DoAllHave(&ProgramId::build) || !CompareStates(now))
     return std::nullopt;
-  if (node_.replica().AwaitedMembers().voters().size() > 1)
-    node_.CompareStates(node_.replica().proposer().leading()->next_slot);
+  comparing_ = {};
   next.build = options.program.build;
   return CommandOf(next);
+}
+
+// The member that was upgraded last has often just loaded a peer's snapshot, and both then skip.
+bool TermsKeeper::CompareStates(Instant now) {
+  const Replica& replica = node_.replica();
+  if (replica.AwaitedMembers().voters().size() == 1) return true;
+  if (now < comparing_.next_try) return false;
+  if (comparing_.since == Slot{}) comparing_.since = replica.proposer().leading()->next_slot;
+  const StateComparison seen = replica.comparison();
+  if (seen.Has(Likeness::kSaving)) return false;
+  if (seen.slot < comparing_.since) {
+    node_.CompareStates(comparing_.since);
+    return false;
+  }
+  if (seen.Has(Likeness::kBehind)) return false;
+  const bool lacks_one = seen.Has(Likeness::kSkipped) || seen.Has(Likeness::kAbsent);
+  if (!lacks_one || ++comparing_.tries == kComparisonsMax) return true;
+  comparing_.since = {};
+  comparing_.next_try = now + (kTimeoutsBetweenComparisons << (comparing_.tries - 1)) *
+                                  replica.options().election_timeout_max;
+  return false;
 }
 
 // In a new cluster the first leader decides, and a founder with other shapes ends. The calls in an
@@ -143,6 +166,7 @@ void TermsKeeper::OnRole() {
   agreeing_.reset();
   correcting_.reset();
   wanted_hold_.reset();
+  comparing_ = {};
   node_.LimitMachineLevel(0);
 }
 

@@ -59,6 +59,8 @@ class TermsKeeper {
 
  private:
   void FollowFounding(Instant now, const Terms& terms);
+  // True: all members have saved their states for a comparison, or there is no use in going on.
+  bool CompareStates(Instant now);
   [[nodiscard]] bool HasOlderMember() const;
   [[nodiscard]] Agreement FirstAgreement(CommandIndex applied) const;
   [[nodiscard]] Agreement NextAgreement(Agreement agreed) const;
@@ -77,6 +79,12 @@ class TermsKeeper {
   std::optional<ProposalId> correcting_;
   std::optional<bool> wanted_hold_;
   Instant next_look_ = Instant::min();
+  struct Comparing {
+    Slot since{};  // 0: between two tries
+    int tries = 0;
+    Instant next_try = Instant::min();
+  };
+  Comparing comparing_;
 
   bool is_founding_ = true;
   std::optional<Instant> founding_end_;  // kNever until there is a leader

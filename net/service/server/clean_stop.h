@@ -19,6 +19,7 @@ class CleanStop {
         log_(std::move(log)),
         then_(std::move(then)),
         settled_by_(now + kBeatsToSettle * node.replica().options().heartbeat_interval),
+        learned_by_(now + time_max / 2),
         end_(now + time_max) {
     node_.BeginToStop();
   }
@@ -30,14 +31,20 @@ class CleanStop {
     // A node that has just started saves nothing before it has met its peers, or waited for them.
     if (node_.replica().IsSavingForStop())
       return std::min(end_, now + node_.replica().options().heartbeat_interval);
-    if (!node_.replica().IsSettled() && now < settled_by_) return std::min(settled_by_, end_);
+    const Instant limit = FollowsLeader() ? std::max(settled_by_, learned_by_) : settled_by_;
+    if (!node_.replica().IsSettled() && now < limit) return std::min(limit, end_);
     node_.SaveForStop(now);
     return now;
   }
 
  private:
-  // A follower of a leader that goes on may never be settled.
+  // A leader waits no longer for followers that lag, nor any node for a leader.
   static constexpr int kBeatsToSettle = 3;
+
+  // Then it will be told of each slot that was acknowledged with its vote, however slow they are.
+  [[nodiscard]] bool FollowsLeader() const {
+    return !node_.replica().IsLeading() && node_.replica().leader_hint().has_value();
+  }
 
   Instant End() {
     if (!node_.failed() && !node_.HasSavedForStop())
@@ -52,6 +59,7 @@ class CleanStop {
   const Log log_;
   std::function<void()> then_;
   const Instant settled_by_;
+  const Instant learned_by_;
   const Instant end_;
 };
 

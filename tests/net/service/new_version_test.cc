@@ -1,4 +1,5 @@
 // A new version of a program never changes what clients were told: U2, U3 and C5 on real servers.
+#include <algorithm>
 #include <atomic>
 #include <fstream>
 
@@ -21,6 +22,8 @@ struct Reset : Clock {
   static constexpr std::uint32_t kLevel = 2;
 };
 
+std::atomic<int> withdrawals = 0;  // by all servers
+
 // Only the reply to a Deposit shows the fee.
 template <int kFee, class Calls = std::variant<Deposit, Withdraw, Clock>, std::uint32_t kOwn = 1>
 struct Account {
@@ -28,7 +31,10 @@ struct Account {
   using Call = Calls;
   using Question = int;
   int Apply(const Deposit& call) { return balance += call.amount - kFee; }
-  void Apply(const Withdraw& call) { balance -= call.amount + kFee; }
+  void Apply(const Withdraw& call) {
+    balance -= call.amount + kFee;
+    ++withdrawals;
+  }
   void Apply(const Bonus& call) { balance += call.amount; }
   void Apply(const Reset& /*call*/) { balance = 0; }
   std::optional<TimeOfDay> Apply(const Clock& /*call*/, Context& context) {
@@ -51,6 +57,7 @@ using WithReset = Account<1, std::variant<Deposit, Withdraw, Clock, Reset>, 2>;
 
 class NewVersionTest : public ServiceCluster {
  protected:
+  NewVersionTest() { options_.tuning.stop_time_max = kPatience; }
   void TearDown() override { EXPECT_FALSE(HasFailure()) << lines_.text(); }
 
   template <class Logic>
@@ -66,14 +73,46 @@ class NewVersionTest : public ServiceCluster {
     }
     return Status::Ok();
   }
-  // Ends with a balance of 90, and with a as the leader.
+  // So that a busy machine moves no lead, and ends no founding early.
+  void SlowElectionsDown() {
+    options_.tuning.replica.election_timeout_min = std::chrono::seconds{2};
+    options_.tuning.replica.election_timeout_max = std::chrono::seconds{3};
+  }
+  bool AwaitLeader(char name) {
+    return Eventually(
+        [&] { return services_.at(name)->HandOver(std::string(1, name)).get().has_value(); });
+  }
+  // Until each running server has applied all calls that were answered. Service::status may be old.
+  bool AwaitAllHaveApplied() {
+    const auto applied_by = [this](char name) {
+      const Result<NodeStatus> status = ClientOf(name)->AskForStatus().get();
+      EXPECT_EQ(MessageOf(status), "no error");
+      return status ? status->applied_index : CommandIndex{};
+    };
+    CommandIndex last{};
+    for (const auto& each : services_) last = std::max(last, applied_by(each.first));
+    return std::ranges::all_of(services_, [&](const auto& each) {
+      return Eventually([&] { return applied_by(each.first) >= last; });
+    });
+  }
+  // Afterwards, no running server lacks a slot that the snapshot of an earlier stop covers. So none
+  // of them is given that snapshot in place of its own state.
+  bool PassEarlierStops(char caller) {
+    return At(caller).Call(Clock{}).get().has_value() && AwaitAllHaveApplied();
+  }
+  // Ends with a balance of 90 on each server, and with a as the leader.
   template <class Logic = First>
   void FoundAndDeposit(const std::string& names) {
     for (const char name : names)
       ASSERT_EQ(Service::Init(OptionsOf(name), FoundingOf(name, names)), Status::Ok());
     ASSERT_EQ(Restart<Logic>(names), Status::Ok());
+    ASSERT_TRUE(Eventually([&] {  // a founding does not wait long for a late member
+      const auto members = services_['a']->AskForMembers().get();
+      return members && members->levels.core >= kTermsLevel;
+    }));
     for (int i = 0; i < 10; ++i) ASSERT_TRUE(At<Logic>('a').Call(Deposit{10}).get());
-    ASSERT_TRUE(Eventually([&] { return services_['a']->HandOver("a").get().has_value(); }));
+    ASSERT_TRUE(AwaitLeader('a'));
+    ASSERT_TRUE(AwaitAllHaveApplied());
   }
   template <class Logic = First>
   TypedClient<Logic> At(char name) {
@@ -82,6 +121,22 @@ class NewVersionTest : public ServiceCluster {
   int Balance(char name) { return At(name).Ask(0).get().value_or(-1); }
   bool AwaitState(char name, ServerState state) {
     return Eventually([&] { return services_.at(name)->status().verdict.state == state; });
+  }
+  // A server that missed the call would get a peer's snapshot after that peer's restart.
+  void WithdrawOnAllThree() {
+    withdrawals = 0;
+    ASSERT_TRUE(At('c').Call(Withdraw{{10}}).get());
+    ASSERT_TRUE(Eventually([] { return withdrawals == 3; }));
+  }
+  // A server that has just started may not be connected to the leader yet, or may be busy with
+  // another snapshot.
+  bool AwaitEqualStates() {
+    Result<StateComparison> seen = StateComparison{};
+    Eventually([&] {
+      seen = Verify({.servers = ClientAddress('a'), .timeout = kPatience});
+      return !seen || seen->AreAllSame() || !seen->Complaint().empty();
+    });
+    return seen && seen->AreAllSame();
   }
   bool AwaitLevel(std::uint32_t level) {
     return Eventually([&] { return services_.at('a')->status().machine_level == level; });
@@ -98,7 +153,7 @@ TEST_F(NewVersionTest, U2_ACleanStopLeavesNothingToReplay) {
   ASSERT_EQ(Restart<Dearer>("abc"), Status::Ok());
   EXPECT_EQ(Balance('b'), 90);
   EXPECT_EQ(At('a').Call(Deposit{10}).get().value_or(-1), 95);
-  EXPECT_TRUE(Verify({.servers = ClientAddress('a'), .timeout = kPatience})->AreAllSame());
+  EXPECT_TRUE(AwaitEqualStates());
 }
 
 TEST_F(NewVersionTest, U2_AServerThatJoinsAfterAnUpgradeReplaysNoEarlierCall) {
@@ -110,26 +165,37 @@ TEST_F(NewVersionTest, U2_AServerThatJoinsAfterAnUpgradeReplaysNoEarlierCall) {
 }
 
 TEST_F(NewVersionTest, U2_FollowersThatStopFirstUnderLoadKeepEveryAcknowledgedCall) {
-  options_.call_timeout = std::chrono::seconds{2};
   FoundAndDeposit("abc");
   std::atomic<int> told = 0;
+  std::atomic<bool> have_followers_ended = false;
   std::thread load([&, account = At('a')] {
-    while (const Result<int> balance = account.Call(Deposit{10}).get()) told = *balance;
+    for (;;) {
+      const auto call = account.Call(Deposit{10});
+      while (!call.wait_for(milliseconds{5}))
+        if (have_followers_ended) return;
+      const Result<int> balance = call.get();
+      if (!balance) return;
+      told = *balance;
+    }
   });
   EXPECT_TRUE(Eventually([&] { return told > 200; }));
   for (const char name : {'b', 'c'}) services_[name]->Stop();
+  for (const char name : {'b', 'c'}) EXPECT_EQ(services_[name]->Wait(), Status::Ok());
+  have_followers_ended = true;
   load.join();
-  options_.call_timeout = kPatience;
   ASSERT_EQ(Restart<Dearer>("abc"), Status::Ok());
-  for (const char name : {'a', 'b', 'c'})  // one more call may have been under way
-    EXPECT_TRUE(Balance(name) == told || Balance(name) == told + 5) << name << " " << told;
+  for (const char name : {'a', 'b', 'c'}) {
+    const int more = Balance(name) - told;  // either version may have applied an unanswered call
+    EXPECT_TRUE(more == 0 || more == 5 || more == 9) << name << " " << told << " " << more;
+  }
 }
 
 TEST_F(NewVersionTest, C5_AChangedServerThatIsHandedTheLeadGivesWayToTheFormerLeader) {
+  SlowElectionsDown();
   FoundAndDeposit("abc");
   ASSERT_EQ(Restart<Dearer>("b"), Status::Ok());
   ASSERT_TRUE(AwaitState('b', ServerState::kServing));
-  ASSERT_TRUE(Eventually([&] { return services_['a']->HandOver("a").get().has_value(); }));
+  ASSERT_TRUE(AwaitLeader('a'));
   ASSERT_EQ(At('a').Call(Deposit{10}).get().value_or(-1), 99);
   static_cast<void>(services_['a']->HandOver("b").get());  // it may be known to differ already
   ASSERT_TRUE(AwaitState('b', ServerState::kDiffering));
@@ -194,7 +260,7 @@ TEST_F(NewVersionTest, U3_AReorderedVariantNeitherStartsNorJoins) {
 TEST_F(NewVersionTest, U3_ANewKindOfCallIsRefusedUntilAllMembersHaveIt) {
   FoundAndDeposit("abc");
   ASSERT_EQ(Restart<WithBonus>("ab"), Status::Ok());
-  ASSERT_TRUE(Eventually([&] { return services_['a']->HandOver("a").get().has_value(); }));
+  ASSERT_TRUE(AwaitLeader('a'));
   const auto early = At<WithBonus>('a').Call(Bonus{{50}}).get();
   ASSERT_FALSE(early);
   EXPECT_FALSE(early.error().MayHaveTakenEffect());
@@ -204,6 +270,7 @@ TEST_F(NewVersionTest, U3_ANewKindOfCallIsRefusedUntilAllMembersHaveIt) {
 }
 
 TEST_F(NewVersionTest, U3_ANewClusterTakesItsFirstCallAtItsLevelAndWithTheTimeOfDay) {
+  SlowElectionsDown();
   for (const char name : {'a', 'b', 'c'})
     ASSERT_EQ(Service::Init(OptionsOf(name), FoundingOf(name, "abc")), Status::Ok());
   const auto before = std::chrono::system_clock::now();
@@ -221,7 +288,8 @@ TEST_F(NewVersionTest, U3_WhileTheLevelIsHeldTheFormerVersionCanComeBack) {
   ASSERT_TRUE(Eventually([&] { return services_['a']->status().comparison.AreAllSame(); }));
   EXPECT_FALSE(At<WithReset>('a').Call(Reset{}).get());
   EXPECT_TRUE(lines_.Await("machine level 1 is held, and this program supports 2"));
-  EXPECT_TRUE(Says(services_['a']->metrics(), "quorate_level_held 1"));
+  EXPECT_TRUE(
+      Eventually([&] { return bool(Says(services_['a']->metrics(), "quorate_level_held 1")); }));
   ASSERT_EQ(Restart<First>("abc"), Status::Ok());
   EXPECT_EQ(Balance('a'), 90);
   ASSERT_EQ(Restart<WithReset>("abc"), Status::Ok());
@@ -236,18 +304,19 @@ TEST_F(NewVersionTest, U3_OptionsOfSessionsTakeEffectOnceAllServersHaveThem) {
   ASSERT_EQ(Restart<First>("c"), Status::Ok());
   for (int i = 0; i < 5; ++i) ASSERT_TRUE(At('c').Call(Clock{}).get());
   EXPECT_TRUE(lines_.Await("tuning.sessions take effect once all servers have them"));
-  EXPECT_TRUE(Verify({.servers = ClientAddress('a'), .timeout = kPatience})->AreAllSame());
+  EXPECT_TRUE(AwaitEqualStates());
   ASSERT_EQ(Restart<First>("ab"), Status::Ok());
   EXPECT_TRUE(lines_.Await("tuning.sessions are in force"));
 }
 
 TEST_F(NewVersionTest, C5_TwoChangedFollowersGiveWayAndOneCommandBringsThemBack) {
+  SlowElectionsDown();
   FoundAndDeposit("abc");
   for (const char* name : {"b", "c"}) {
     ASSERT_EQ(Restart<Dearer>(name), Status::Ok());
     ASSERT_TRUE(AwaitState(*name, ServerState::kServing));
   }
-  ASSERT_TRUE(Eventually([&] { return services_['a']->HandOver("a").get().has_value(); }));
+  ASSERT_TRUE(AwaitLeader('a'));
   ASSERT_EQ(At('a').Call(Deposit{10}).get().value_or(-1), 99);
   ASSERT_TRUE(AwaitState('b', ServerState::kDiffering) && AwaitState('c', ServerState::kDiffering));
   EXPECT_EQ(Balance('b'), 99);  // from a
@@ -261,11 +330,12 @@ TEST_F(NewVersionTest, C5_TwoChangedFollowersGiveWayAndOneCommandBringsThemBack)
 }
 
 TEST_F(NewVersionTest, C5_WithoutALeaderAMarkedStateCanBeKeptAndAMemberThatWasDownFollows) {
+  SlowElectionsDown();
   FoundAndDeposit("abc");
   ASSERT_EQ(Restart<Dearer>("b"), Status::Ok());
   ASSERT_TRUE(AwaitState('b', ServerState::kServing));
   ASSERT_EQ(Restart<Account<7>>("c"), Status::Ok());
-  ASSERT_TRUE(Eventually([&] { return services_['a']->HandOver("a").get().has_value(); }));
+  ASSERT_TRUE(AwaitLeader('a'));
   ASSERT_TRUE(At('a').Call(Deposit{10}).get());
   ASSERT_TRUE(AwaitState('b', ServerState::kDiffering) && AwaitState('c', ServerState::kDiffering));
   options_.call_timeout = std::chrono::seconds{1};  // their own sessions cannot be closed
@@ -276,20 +346,40 @@ TEST_F(NewVersionTest, C5_WithoutALeaderAMarkedStateCanBeKeptAndAMemberThatWasDo
 
   options_.call_timeout = kPatience;
   ASSERT_EQ(Restart<Dearer>("a"), Status::Ok());
-  ASSERT_TRUE(Eventually([&] { return services_['a']->HandOver("a").get().has_value(); }));
+  ASSERT_TRUE(AwaitLeader('a'));
   EXPECT_EQ(Balance('a'), 95);
 }
 
 TEST_F(NewVersionTest, C4_ADifferenceBehindEmptyRepliesIsFoundOnceAllAreUpgraded) {
   FoundAndDeposit("abc");
   ASSERT_EQ(Restart<Dearer>("c"), Status::Ok());
-  ASSERT_TRUE(At('c').Call(Withdraw{{10}}).get());
-  ASSERT_TRUE(Eventually([&] {
-    return services_['b']->status().applied_index >= services_['a']->status().applied_index;
-  }));
-  ASSERT_EQ(Restart<Dearer>("ab"), Status::Ok());
+  WithdrawOnAllThree();
+  for (const char name : {'a', 'b'}) {
+    services_.erase(name);
+    ASSERT_TRUE(PassEarlierStops('c'));
+    ASSERT_EQ(Restart<Dearer>(std::string(1, name)), Status::Ok());
+  }
   EXPECT_TRUE(AwaitState('c', ServerState::kDiffering));
   EXPECT_EQ(Balance('c'), 79);
+}
+
+TEST_F(NewVersionTest, C4_TheComparisonIsRepeatedIfTheLastServerHasJustLoadedASnapshot) {
+  FoundAndDeposit("abc");
+  ASSERT_EQ(Restart<Dearer>("c"), Status::Ok());
+  WithdrawOnAllThree();
+  services_.erase('b');
+  // Only a follower stops, since its leader has all the slots that its snapshot covers.
+  for (const char follower : {'a', 'c'}) {
+    const char leader = follower == 'a' ? 'c' : 'a';
+    ASSERT_TRUE(AwaitLeader(leader) && PassEarlierStops(leader));
+    ASSERT_EQ(Restart<Dearer>(std::string(1, follower)), Status::Ok());
+  }
+  ASSERT_TRUE(PassEarlierStops('a'));
+  ASSERT_EQ(Restart<Dearer>("b"), Status::Ok());
+  EXPECT_TRUE(Eventually([&] {  // b may have the state of either
+    return services_['a']->status().verdict.state == ServerState::kDiffering ||
+           services_['c']->status().verdict.state == ServerState::kDiffering;
+  }));
 }
 
 }  // namespace paxos::service::new_version_test

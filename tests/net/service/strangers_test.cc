@@ -181,10 +181,21 @@ TEST_F(StrangersTest, M2_ReadsLeaveTheReplicaOfADeletedCluster) {
   EXPECT_EQ(client->AskLocal("sum").get()->answer, "1");
 }
 
+// The call "session" tells the caller's. Its number depends on how often the leader has corrected
+// the time of day before.
+struct TallyOfSessions : Tally {
+  CallOutcome Apply(const CallContext& context, std::string_view call) override {
+    if (call == "session") return {std::to_string(context.session.value())};
+    return Tally::Apply(context, call);
+  }
+};
+
 TEST_F(StrangersTest, AnOrdinaryUserCannotUseTheSessionOfAnotherUserOrOfAServer) {
   FoundWithTls();
+  services_.clear();
+  services_['a'] = *Service::Start(OptionsOf('a'), std::make_unique<TallyOfSessions>());
   ASSERT_EQ(*services_.at('a')->Call("add").get(), "1");
-  const SessionId servers(3);  // after the time of day and the terms
+  const SessionId servers(std::stoull(*services_.at('a')->Call("session").get()));
   BareClient ann(ClientAddress('a'), Issue(Holder::kUser, "ann"));
   BareClient bob(ClientAddress('a'), Issue(Holder::kUser, "bob"));
   const SessionId anns = ann.Open(1);

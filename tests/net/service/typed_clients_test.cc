@@ -96,6 +96,8 @@ TEST_F(TypedClientsTest, U3_AReorderedClientIsRefusedWithoutEffect) {
     EXPECT_EQ(wrong.Ask(kBalance).get()->sum, 100 * round);
     services_.clear();
     StartOne<Old>();
+    // A call that went into the former connection might have had an effect.
+    ASSERT_TRUE(Eventually([this] { return client_->AskForStatus().get().has_value(); }));
   }
 }
 
