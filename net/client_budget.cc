@@ -34,7 +34,7 @@ constexpr std::size_t kBytesOfAnIdleClient = std::size_t{32} << 10;
 
 std::atomic<std::size_t> servers_in_process = 0;
 std::atomic<std::size_t> clients_in_process = 0;
-std::atomic<bool> are_descriptors_few = false;
+std::atomic<bool> were_descriptors_few = false;
 std::atomic<std::size_t> memory_cap = SIZE_MAX;
 std::atomic<std::size_t> clients_bytes_of_test = 0;
 
@@ -70,7 +70,8 @@ Status CheckClient(int fd) {
   const std::size_t bound =
       limit - std::min(servers_in_process * kDescriptorsOfAServer, limit / 4 * 3);
   const auto number = static_cast<std::size_t>(fd);
-  are_descriptors_few = number + kFewDescriptors >= bound;
+  // A low number says nothing: it may be the only one that is free.
+  if (number + kFewDescriptors >= bound) were_descriptors_few = true;
   if (number < bound) return Status::Ok();
   return {ErrorCode::kOverloaded,
           "too many connections: the process keeps its last file descriptors for its log and its "
@@ -93,7 +94,8 @@ Result<std::shared_ptr<void>> TakeClientsPlace(int fd, bool is_reserved) {
 }
 
 Status CheckRoomForClient() {
-  if (!are_descriptors_few && clients_in_process < ClientsMaxUnder(memory_cap)) return Status::Ok();
+  if (!were_descriptors_few && clients_in_process < ClientsMaxUnder(memory_cap))
+    return Status::Ok();
   const int next = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (next < 0) return Status::Ok();  // IsUnableToAccept tells of that, once it lasts
   ::close(next);

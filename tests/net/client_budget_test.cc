@@ -4,6 +4,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <vector>
+
 #include "net/runtime.h"
 #include "net/streams/listening_socket.h"
 
@@ -108,6 +110,21 @@ TEST(ClientsPlacesTest, APortWithReservedPlacesHasRoomThoughTheProcessHasNone) {
   EXPECT_EQ(room_with(0), ErrorCode::kOverloaded);
   EXPECT_EQ(room_with(1), ErrorCode::kOk);
   EXPECT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
+}
+
+TEST(ClientPlacesTest, ThePortIsStillFullAfterAClientHasTakenTheOnlyLowDescriptor) {
+  const ServersShare server;
+  std::vector<int> open(32);
+  for (int& fd : open) fd = ::dup(STDERR_FILENO);
+  rlimit before{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &before), 0);
+  const rlimit few{static_cast<rlim_t>(open.back()) * 4, before.rlim_max};
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &few), 0);
+  EXPECT_FALSE(TakeClientsPlace(open.back() * 4, false));
+  EXPECT_TRUE(TakeClientsPlace(0, false));
+  EXPECT_EQ(CheckRoomForClient().code(), ErrorCode::kOverloaded);
+  EXPECT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
+  for (const int fd : open) ::close(fd);
 }
 
 TEST_F(ClientMemoryTest, FarBeyondTheBudgetOnlyModestOnesMayGrow) {
