@@ -270,11 +270,9 @@ void SessionServer::ProposeDuties() {
 void SessionServer::FollowTerms() {
   if (!terms_ || node_.failed() || node_.IsMachineLent()) return;
   using enum detail::TermsKeeper::Lead;
-  if (auto agreement = terms_->Follow(now_, sessions_.terms(), applied_,
-                                      IsEstablished() ? kEstablished : kNone)) {
-    CorrectClock();
-    ProposeTerms(*std::move(agreement));
-  }
+  if (auto agreement =
+          terms_->Follow(now_, sessions_.terms(), applied_, IsEstablished() ? kEstablished : kNone))
+    ProposeTerms(TakeClockCorrection() + *agreement);
   if (deferred_.empty() || IsFounding()) return;
   CorrectClock();
   for (Deferred& each : std::exchange(deferred_, {}))
@@ -287,12 +285,17 @@ void SessionServer::ProposeTerms(Command command) {
   node_.Propose(now_, id, std::move(command), Urgency::kDuty);
 }
 
-// The commands of a turn share one look at the clock.
 void SessionServer::CorrectClock() {
-  if (!terms_ || !IsLeading() || clock_checked_ == now_) return;
-  if (node_.replica().learner().position().levels.core < kTermsLevel) return;
+  if (Command correction = TakeClockCorrection(); !correction.empty())
+    ProposeTerms(std::move(correction));
+}
+
+// It is mostly empty. The commands of a turn share one look at the clock.
+Command SessionServer::TakeClockCorrection() {
+  if (!terms_ || !IsLeading() || clock_checked_ == now_) return {};
+  if (node_.replica().learner().position().levels.core < kTermsLevel) return {};
   clock_checked_ = now_;
-  if (auto command = terms_->CorrectClock(*LeaderLogTime())) ProposeTerms(*std::move(command));
+  return terms_->CorrectClock(*LeaderLogTime()).value_or(Command());
 }
 
 // ---- what the node says ---------------------------------------------------------------------

@@ -165,6 +165,7 @@ class SessionServer final : private NodeEvents {
   void FollowTerms();
   void ProposeTerms(Command command);
   void CorrectClock();
+  Command TakeClockCorrection();
   [[nodiscard]] bool IsFounding() const { return terms_ && terms_->IsFounding(); }
   void CheckAge();
   [[nodiscard]] bool AwaitsOwnEntry() const;

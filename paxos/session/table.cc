@@ -52,8 +52,12 @@ SessionTable::SessionTable(const SessionTableOptions& options, SessionStateMachi
 }
 
 Applied SessionTable::Apply(const ApplyContext& place, std::string_view command) {
-  const char kind = command.empty() || place.levels.core < kTermsLevel ? '\0' : command.front();
-  if (kind == detail::kTimeOfDayFollows) ReadClock(place, command.substr(1));
+  char kind = command.empty() || place.levels.core < kTermsLevel ? '\0' : command.front();
+  if (kind == detail::kTimeOfDayFollows) {
+    const std::string_view agreement = detail::AgreementIn(command);
+    ReadClock(place, command.substr(1, command.size() - 1 - agreement.size()));
+    if (!agreement.empty()) kind = (command = agreement).front();
+  }
   ApplyContext context = place;
   if (terms_.clock) context.time_of_day = terms_.clock->At(context.log_time);
   inner_.BeforeCommand(context);

@@ -49,9 +49,21 @@ struct Terms {
   friend PAXOS_SERIALIZE(Terms, agreement, clock);
 };
 
-// The two commands are one of these bytes, and then an Agreement or a TimeOfDay.
+// The two commands are one of these bytes, and then an Agreement or a TimeOfDay. An agreement may
+// follow a time of day in one command, so that a new cluster has its shapes from its first command.
 inline constexpr char kAgreementFollows = 0x41;
 inline constexpr char kTimeOfDayFollows = 0x42;
+
+// The part of such a command that begins with kAgreementFollows. It may be empty.
+inline std::string_view AgreementIn(std::string_view command) {
+  if (command.starts_with(kTimeOfDayFollows)) {
+    BinaryReader reader(command.substr(1));
+    TimeOfDay time;
+    reader.Read(time);
+    command.remove_prefix(command.size() - (reader.ok() ? reader.remaining() : 0));
+  }
+  return command.starts_with(kAgreementFollows) ? command : std::string_view();
+}
 
 // Comes out of SessionTable::Apply if this program cannot read the shapes that are agreed there.
 // Its server must end.

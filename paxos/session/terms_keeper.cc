@@ -15,6 +15,7 @@ constexpr int kTimeoutsBetweenComparisons = 5;
 constexpr int kComparisonsMax = 4;
 
 Command CommandOf(const Agreement& agreement) { return kAgreementFollows + Encode(agreement); }
+Command CommandOf(TimeOfDay time) { return kTimeOfDayFollows + Encode(time); }
 
 }  // namespace
 
@@ -23,8 +24,9 @@ ProgramId ProgramIdOf(const OwnTerms& own, std::uint32_t build) {
 }
 
 Status CheckFitsSlot(const OwnTerms& own, const ReplicaOptions& replica) {
-  const std::size_t bytes = EncodedSizeBound(
-      Entry{.commands = {CommandOf({own.sessions, own.shapes, true, UINT32_MAX})}});
+  const Command longest =
+      CommandOf(TimeOfDay::min()) + CommandOf({own.sessions, own.shapes, true, UINT32_MAX});
+  const std::size_t bytes = EncodedSizeBound(Entry{.commands = {longest}});
   if (bytes <= replica.batch_bytes_max) return Status::Ok();
   return {ErrorCode::kInvalidArgument, "batch_bytes_max must be at least " + std::to_string(bytes) +
                                            ", for the description of this machine's types"};
@@ -138,11 +140,12 @@ std::optional<Command> TermsKeeper::CorrectClock(LogTime log_time) {
   const TimeOfDay time = own_.clock();
   if (clock_ && std::chrono::abs(clock_->LeadersTimeAt(log_time) - time) <= kClockErrorMax)
     return std::nullopt;
-  return kTimeOfDayFollows + Encode(time);
+  return CommandOf(time);
 }
 
 void TermsKeeper::OnProposed(ProposalId id, const Command& command) {
-  (command.front() == kAgreementFollows ? agreeing_ : correcting_) = id;
+  if (command.starts_with(kTimeOfDayFollows)) correcting_ = id;
+  if (!AgreementIn(command).empty()) agreeing_ = id;
 }
 
 bool TermsKeeper::OnProposal(const Done& outcome, const Terms* terms) {
@@ -154,7 +157,8 @@ bool TermsKeeper::OnProposal(const Done& outcome, const Terms* terms) {
     };
     return std::visit(is_about, outcome) && std::exchange(proposal, std::nullopt);
   };
-  if (!ends(agreeing_) && !ends(correcting_)) return false;
+  const bool ends_agreement = ends(agreeing_);
+  if (!ends(correcting_) && !ends_agreement) return false;
   if (terms == nullptr) return true;
   clock_ = terms->clock;
   holds_level_ = terms->agreement && terms->agreement->holds_level;

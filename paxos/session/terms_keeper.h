@@ -40,7 +40,7 @@ class TermsKeeper {
   // What a leader must propose before its next command, since the log's time of day is wrong. From
   // kTermsLevel on.
   std::optional<Command> CorrectClock(LogTime log_time);
-  // After either, with the id of the proposal.
+  // After either, or the second followed by the first, with the id of the proposal.
   void OnProposed(ProposalId id, const Command& command);
   // False: it is not about one of these. `terms` is null while the table is in use.
   bool OnProposal(const Done& outcome, const Terms* terms);

@@ -37,8 +37,8 @@ class MachineTranscript final : public Transcript {
 }  // namespace
 
 std::string TextOfTerms(std::string_view command) {
-  if (command.starts_with(paxos::detail::kTimeOfDayFollows)) return "the leader's time of day";
-  return command.starts_with(paxos::detail::kAgreementFollows) ? "the terms of the members" : "";
+  if (!paxos::detail::AgreementIn(command).empty()) return "the terms of the members";
+  return command.starts_with(paxos::detail::kTimeOfDayFollows) ? "the leader's time of day" : "";
 }
 
 // An exception must not hide the failure that is being described, or end a run that is drawn.
