@@ -94,7 +94,10 @@ struct Bank {
     if (context.levels.machine >= 2) ++deposits;
     return {balances[call.account] += call.amount * call.times, deposits};
   }
-  Receipt Apply(const Withdraw& call) { return {balances[call.account] -= call.amount, deposits}; }
+  Receipt Apply(const Withdraw& call) {
+    ++withdrawals;
+    return {balances[call.account] -= call.amount, deposits};
+  }
   Receipt Apply(const Bonus& call) { return {balances[call.account] += Bonus::kAmount, deposits}; }
   [[nodiscard]] std::int64_t Answer(const Balance& of) const {
     return balances.contains(of.account) ? balances.at(of.account) : 0;
@@ -102,10 +105,11 @@ struct Bank {
   [[nodiscard]] std::uint64_t Answer(CountDeposits /*question*/) const { return deposits; }
   void serialize(auto& archive, unsigned version) {
     archive& balances;
-    if (version >= 1) archive& deposits;
+    if (version >= 1) archive& deposits& withdrawals;
   }
   std::map<std::uint32_t, std::int64_t> balances{};
   std::uint64_t deposits = 0;
+  std::uint64_t withdrawals = 0;  // each server counts from its own upgrade on
 };
 
 }  // namespace with_fields
