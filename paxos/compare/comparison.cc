@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
+#include <utility>
 
 #include "paxos/members/configuration.h"
 
@@ -64,6 +66,13 @@ std::string detail::WhoHasForked(const StateComparison& comparison) {
          ". Some disk has forgotten its votes, so acknowledged commands may be lost";
 }
 
+bool detail::DifferOnlyByReplies(const StateComparison& comparison) {
+  std::set<std::pair<std::uint64_t, std::uint32_t>> snapshots;
+  for (const ComparedMember& member : comparison.members)
+    if (member.likeness <= Likeness::kDiffers) snapshots.emplace(member.bytes, member.checksum);
+  return snapshots.size() == 1 && comparison.Has(Likeness::kDiffers);
+}
+
 // The side that is given up may have counted further than the side that is kept.
 const char* const detail::kRepairOfFork =
     "Stop the servers of both sides, keep all directories, and restore one side's state as a new "
@@ -74,6 +83,11 @@ std::string StateComparison::Complaint() const {
   if (Has(Likeness::kForked)) return detail::WhoHasForked(*this) + ". " + detail::kRepairOfFork;
   if (!Has(Likeness::kDiffers)) return "";
   const std::string who = TitlesWith(Likeness::kDiffers, members);
+  if (detail::DifferOnlyByReplies(*this)) {
+    return "at slot " + ShortText(slot) + ", the snapshots are equal, but " + who +
+           " gave other replies, or had another state before. With a state machine of your own, "
+           "look for a field that its snapshot leaves out";
+  }
   return "at slot " + ShortText(slot) +
          (Has(Likeness::kSame)
               ? ", the state of " + who + " differs. Keep its directory, and replace that server"

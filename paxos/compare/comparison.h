@@ -12,7 +12,7 @@ namespace paxos {
 
 enum class Likeness : std::uint8_t {
   kSame,     // as more than half of the states that were saved
-  kDiffers,  // from those. If there are none, all differ
+  kDiffers,  // from those, or by its replies. If there are none, all differ
   kForked,   // its log is not that of the node which says so
   // ---- not compared
   kAbsent,   // it is not connected
@@ -51,6 +51,8 @@ struct StateComparison {
 std::string Describe(const StateComparison& comparison);
 
 namespace detail {
+// All snapshots are equal, and a member is marked as differing all the same [C5].
+bool DifferOnlyByReplies(const StateComparison& comparison);
 // The two halves of the complaint about a fork.
 std::string WhoHasForked(const StateComparison& comparison);
 extern const char* const kRepairOfFork;

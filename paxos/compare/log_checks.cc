@@ -186,6 +186,10 @@ StateComparison LogChecks::Compare(const ReplicaView& view, const ComparedState&
     result.members.push_back({member.node, member.name, likeness, saved.bytes, saved.checksum});
   }
   MarkMinorities(result.members, view.configurations().newest());
+  // [C5] A snapshot may leave out what has made a member's replies differ.
+  for (ComparedMember& member : result.members)
+    if (member.likeness == Likeness::kSame && differing_.contains(member.node))
+      member.likeness = Likeness::kDiffers;
   return result;
 }
 

@@ -17,6 +17,8 @@ using paxos::detail::ComparisonAnswer;
 using paxos::detail::ComparisonRequest;
 
 constexpr std::chrono::milliseconds kBetweenPolls{50};
+// A member that was marked by an earlier comparison clears its mark once it has heard of this one.
+constexpr std::chrono::seconds kTimeToLiftMark{3};
 
 // Until the comparison is over, or this server turns out not to lead.
 Result<ComparisonAnswer> AwaitComparison(const std::string& endpoint,
@@ -38,7 +40,10 @@ Result<ComparisonAnswer> AwaitComparison(const std::string& endpoint,
       continue;
     }
     const bool is_late = now - last_work > source.patience;
-    if (seen.slot >= request.since && (is_late || !seen.Has(Likeness::kBehind))) return answer;
+    const bool may_change =
+        seen.Has(Likeness::kBehind) ||
+        (paxos::detail::DifferOnlyByReplies(seen) && now - last_work < kTimeToLiftMark);
+    if (seen.slot >= request.since && (is_late || !may_change)) return answer;
     if (is_late) return Status(ErrorCode::kUnavailable, "it leads, but gets no entry chosen");
   }
 } catch (const std::system_error& error) {

@@ -229,6 +229,15 @@ TEST_F(LogChecksTest, C4_PeersThatDifferAreNoPartOfAMajority) {
   EXPECT_FALSE(replica_->Differs());
 }
 
+TEST_F(LogChecksTest, C5_AMemberThatIsMarkedDiffersAlsoWithAnEqualSnapshot) {
+  Learn(detail::ComparisonCommand());
+  Save(7);
+  Tell(kLeader, {Slot{2}, Step::kSaved, 9, 7});
+  Check(kOther, {Own().prefix, Own().position, false, {Slot{2}, Step::kSaved, 9, 7}, true});
+  EXPECT_EQ(Verdicts(), "same same differs");
+  EXPECT_NE(replica_->comparison().Complaint().find("the snapshots are equal"), std::string::npos);
+}
+
 TEST_F(LogChecksTest, C5_AnIdleNodeComparesItsRepliesWithTheLeaders) {
   Learn("a");
   replica_->OnApplied({CommandIndex{1}, 7, kLeader});
