@@ -227,8 +227,9 @@ template <class T>
 Result<T> DecodeReply(std::string_view bytes) {
   if (bytes == std::string_view(&detail::kNotUnderstood, 1)) {
     return Status(ErrorCode::kInvalidArgument,
-                  "the servers cannot read this. If it is new, or has a class of a new version, "
-                  "upgrade all servers first. Otherwise they run another machine. Nothing was done")
+                  "the servers cannot read this. If it is new, or has a new field, "
+                  "upgrade all servers first, and release any `quoratectl hold`. Otherwise they "
+                  "run another machine. Nothing was done")
         .WithoutEffect();
   }
   if (bytes == std::string_view(&detail::kUndone, 1)) {

@@ -7,6 +7,7 @@
 #include "net/service/server/setup.h"
 #include "paxos/check.h"
 #include "paxos/codec/crc32c.h"
+#include "paxos/typed/shapes/cursor.h"
 #include "storage/files/file_system.h"
 #include "storage/seal.h"
 
@@ -18,6 +19,19 @@ constexpr const char* kReplayFile = "replay";
 constexpr const char* kLookForChangedCalls =
     "Look for a changed call without a higher BOOST_CLASS_VERSION, a reordered variant, or a "
     "changed kLevel";
+
+// What a typed machine takes `call` for.
+std::string ExplainKindOf(std::string_view call, const ServiceMachine& machine) {
+  const paxos::detail::OwnShapes* const own = machine.own_shapes();
+  std::size_t kind = 0;
+  BinaryReader(call).Read(kind);
+  if (own == nullptr) return kLookForChangedCalls;
+  const std::string position = "It has position " + std::to_string(kind + 1) + " in the variant";
+  if (kind >= own->shapes.calls.size())
+    return position + ", which this program lacks: a newer version has made it";
+  return position + ", where this program has " +
+         NameOfShape(own->shapes, own->shapes.calls[kind].request) + ". " + kLookForChangedCalls;
+}
 
 // Examine reads directories whose journal is not replayed.
 Result<std::string> ReadNewestHistory(const std::string& directory) {
@@ -87,15 +101,16 @@ Status History::OtherReply(const std::string& which) const {
               directory_ + "/" + kReplayFile};
 }
 
-Status History::CannotRead(CommandIndex index) const {
+Status History::CannotRead(CommandIndex index, std::string_view call,
+                           const ServiceMachine& machine) const {
   const std::string advice =
       kept_.passed_over.empty()
-          ? "Nothing is lost: the former program still opens " + directory_
+          ? "Nothing is lost: the program that ran last still opens " + directory_
           : "Start the former program. Earlier calls were passed over, so it checks that " +
                 directory_ + " lacks none of their effects";
   return {ErrorCode::kForeign, "this program cannot read the call in command " + ShortText(index) +
                                    " of the log, which has been applied before. " +
-                                   kLookForChangedCalls + ". " + advice};
+                                   ExplainKindOf(call, machine) + ". " + advice};
 }
 
 Status History::CheckMachine(ServiceMachine& machine) {
@@ -103,7 +118,7 @@ Status History::CheckMachine(ServiceMachine& machine) {
   for (const auto& [kind, sample] : kept_.samples) {
     if (sample.level > machine.UnderstoodLevel()) continue;  // [U1] the node refuses that
     if (!machine.CanRead(sample.level, sample.bytes).value_or(true))
-      return CannotRead(sample.index);
+      return CannotRead(sample.index, sample.bytes, machine);
   }
   for (const auto& [kind, call] : kept_.passed_over) {
     if (machine.CanRead(call.level, call.bytes).value_or(false)) owed_.insert(call.index);
@@ -157,7 +172,7 @@ Status History::OnCall(const ServiceMachine& machine, const CallContext& context
     return Status::Ok();
   }
   const bool was_unreadable = std::ranges::binary_search(kept_.unreadable, index);
-  if (is_unreadable && !was_unreadable) return CannotRead(index);
+  if (is_unreadable && !was_unreadable) return CannotRead(index, call, machine);
   const auto then = std::ranges::lower_bound(kept_.replies, std::pair(index, 0U));
   if (accepts_changes_ && then == kept_.replies.end()) {
     if (!is_unreadable) std::erase(kept_.unreadable, index);

@@ -120,7 +120,8 @@ class History {
   };
 
   [[nodiscard]] bool Knows(CommandIndex index) const;
-  [[nodiscard]] Status CannotRead(CommandIndex index) const;
+  [[nodiscard]] Status CannotRead(CommandIndex index, std::string_view call,
+                                  const ServiceMachine& machine) const;
   [[nodiscard]] Status OtherReply(const std::string& which) const;
   void PassOver(const CallContext& context, std::string_view call);
   void ForgetPassedOver(CommandIndex index);

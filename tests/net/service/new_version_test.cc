@@ -257,6 +257,13 @@ TEST_F(NewVersionTest, U3_AReorderedVariantNeitherStartsNorJoins) {
   EXPECT_EQ(Restart<Sorted>("a").code(), ErrorCode::kForeign);  // by the log
 }
 
+TEST_F(NewVersionTest, U3_TheRefusalOfACallThatWasAppliedNamesItsType) {
+  FoundAndDeposit("a");
+  using Misreading = Account<1, std::variant<Clock, Withdraw, Deposit>>;
+  EXPECT_TRUE(Says(Restart<Misreading>("a").message(),
+                   "position 1 in the variant, where this program has Clock"));
+}
+
 TEST_F(NewVersionTest, U3_ANewKindOfCallIsRefusedUntilAllMembersHaveIt) {
   FoundAndDeposit("abc");
   ASSERT_EQ(Restart<WithBonus>("ab"), Status::Ok());
