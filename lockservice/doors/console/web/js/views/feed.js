@@ -27,7 +27,8 @@ export function follow({before, ...filter}, signal, onChange) {
   async function run() {
     if (feed.state === 'past') return;
     try {
-      const page = await call('api/v1/history', {query: {...filter, before, limit: EVENTS_MAX}, signal});
+      const query = {...filter, before, limit: EVENTS_MAX, consistency: 'best'};
+      const page = await call('api/v1/history', {query, signal});
       change({events: page.events.map(dated), more: page.more, forgotten: page.forgotten, failure: null});
       if (before) change({state: 'past'});
       else await listen({...filter, after: newestOf(page)}, {feed, change, signal});

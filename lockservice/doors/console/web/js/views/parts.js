@@ -112,7 +112,7 @@ export function reader(path, query, notice) {
   update(notice);
   return async (signal) => {
     try {
-      const answer = await call(path, {query, signal});
+      const answer = await call(path, {query: {...query, consistency: 'best'}, signal});
       if (signal.aborted) return null;
       const {consistency, age_seconds: age} = answer.read;
       if (consistency !== 'stale') staleSince = null;
