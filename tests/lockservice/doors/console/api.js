@@ -1,6 +1,7 @@
 // The clients whose locks the console shows.
 'use strict';
 const assert = require('node:assert/strict');
+const {createHash} = require('node:crypto');
 const {setTimeout: pause} = require('node:timers/promises');
 
 const PATIENCE_MS = Number(process.env.CONSOLE_PATIENCE_MS ?? 90_000);
@@ -16,6 +17,10 @@ async function until(condition, what) {
   }
 }
 
+// For the access rules. The user's token is "of-" and the name.
+const user = (name, rights) =>
+  ({name, tokens: [`sha256:${createHash('sha256').update(`of-${name}`).digest('hex')}`], ...rights});
+
 class Api {
   constructor(address, token, waits = new AbortController()) {
     Object.assign(this, {address, token, waits});
@@ -29,6 +34,14 @@ class Api {
     const headers = {'content-type': 'application/json', ...(this.token && {authorization: `Bearer ${this.token}`})};
     const response = await fetch(`${this.address}api/v1/${path}`,
       {method: body ? 'POST' : 'GET', headers, body: body && JSON.stringify(body), signal});
+    const answer = await response.json();
+    assert.ok(response.ok, `${path}: ${JSON.stringify(answer)}`);
+    return answer;
+  }
+
+  async etcd(path, body) {
+    const headers = {...(this.token && {authorization: this.token})};
+    const response = await fetch(`${this.address}v3/${path}`, {method: 'POST', headers, body: JSON.stringify(body)});
     const answer = await response.json();
     assert.ok(response.ok, `${path}: ${JSON.stringify(answer)}`);
     return answer;
@@ -74,4 +87,4 @@ async function takeUsualLocks(servers, as) {
   await as('ci').queueFor('db/orders/migration', 'drop column legacy_id');
 }
 
-module.exports = {Api, PATIENCE_MS, takeUsualLocks, until};
+module.exports = {Api, PATIENCE_MS, takeUsualLocks, until, user};

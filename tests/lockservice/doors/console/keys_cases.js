@@ -77,12 +77,10 @@ exports.cases = {
   },
 
   async 'a known recipe has a holder and a queue'({tab, api}) {
-    const etcd = async (path, body) =>
-      (await fetch(`${api.address}v3/${path}`, {method: 'POST', body: JSON.stringify(body)})).json();
     for (const note of ['ann', 'bob']) {
-      const {ID: lease} = await etcd('lease/grant', {TTL: 3600});
+      const {ID: lease} = await api.etcd('lease/grant', {TTL: 3600});
       const key = btoa(`mutex/${BigInt(lease).toString(16)}`);
-      await etcd('kv/txn', {compare: [{key, target: 'CREATE', create_revision: 0}],
+      await api.etcd('kv/txn', {compare: [{key, target: 'CREATE', create_revision: 0}],
         success: [{request_put: {key, lease, value: btoa(note)}}]});
     }
     await tab.go('#/lock?name=mutex');

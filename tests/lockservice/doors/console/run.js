@@ -42,7 +42,7 @@ async function runFile(browser, file) {
   const servers = (...call) => ask(file, ...call);
   const consoles = await servers('open', size, rules, await options?.() ?? []);
   const api = new Api(consoles.n1, rules && 'of-test');
-  const context = await browser.newContext({viewport: Tab.DESKTOP});
+  const context = await browser.newContext({viewport: Tab.DESKTOP, ignoreHTTPSErrors: true});
   const [tab] = await Promise.all([Tab.open(context, consoles.n1, settings.screenshots), prepare?.({api, servers})]);
   for (const [name, run] of Object.entries(cases)) await runCase(name, run, {tab, api, servers, consoles});
   api.hangUp();

@@ -1,11 +1,8 @@
 // A cluster with rules.
 'use strict';
 const assert = require('node:assert/strict');
-const {createHash} = require('node:crypto');
-const {takeUsualLocks} = require('./api.js');
+const {Api, takeUsualLocks, until, user} = require('./api.js');
 
-const user = (name, rights) =>
-  ({name, tokens: [`sha256:${createHash('sha256').update(`of-${name}`).digest('hex')}`], ...rights});
 const USERS = [
   user('test', {take: [''], break: [''], administer: true}),
   user('platform', {take: ['']}),
@@ -78,6 +75,27 @@ exports.cases = {
     assert.equal(await page.locator('.welcome pre').count(), 0);
     await page.getByRole('combobox').selectOption('quiet/');
     await tab.sees('.welcome', 'name=quiet/mine/hello');
+  },
+
+  async 'nothing that a former user has read is left for the next one'({tab, page, servers}) {
+    tab.tolerate(/status of 40[13]/);
+    await servers('change_rules', {users: [...USERS, user('admin', {administer: true})]});
+    await tab.go('#/lock?name=leader/scheduler');
+    await until(() => new Api(tab.address, 'of-admin').call('whoami').catch(() => false), 'the new rules');
+    await signIn({tab, page}, 'of-admin');
+    await tab.sees('#history', 'scheduler-1:9000');
+    await tab.press('a');
+    await tab.sees('#activity', 'scheduler-1:9000');
+    await tab.press('l');
+    await tab.sees('#locks', 'leader/scheduler');
+    await tab.sees('#servers', 'n2');
+    await servers('change_rules', {users: USERS});
+    await tab.sees('#sign-in', 'no longer accepts your token');
+    await page.route(/v1\/locks\?/, () => {});  // the first answer never comes
+    await signIn({tab, page}, 'of-guest');
+    await tab.sees('#account', 'guest');
+    assert.doesNotMatch(await page.content(), /scheduler|deploy|\bn2\b/);
+    await tab.sees('#locks', 'Loading…');
   },
 
   async 'a token that is withdrawn leads back to the sign-in'({tab, page, servers}) {

@@ -30,6 +30,12 @@ export function update(parent, ...children) {
   updateChildren(parent, fresh, range);
 }
 
+// Gives `parent` these children, whatever the reader has selected there. It is for what speaks of another
+// thing than before, and for what the reader is about to act on.
+export function replace(parent, ...children) {
+  parent.replaceChildren(...flatten(children));
+}
+
 // Whether the reader has the focus in `node`, or has selected some of it.
 export function isInUse(node) {
   const selection = getSelection();

@@ -85,6 +85,13 @@ function showPage() {
   VIEWS[view].show({parameters: route.parameters, signal: shown.ended.signal, onShown});
 }
 
+// Nothing that was read with the former rights stays, not even until the first answer or in a hidden view.
+function beginAnew() {
+  for (const element of document.querySelectorAll('[data-private]')) element.replaceChildren();
+  showAccount();
+  showPage();
+}
+
 // A click anywhere in a row opens its lock, unless it selects text.
 function openRow({target}) {
   if (target.closest('a, button') || !getSelection().isCollapsed) return;
@@ -97,7 +104,6 @@ byId('unloaded').remove();
 history.scrollRestoration = 'manual';
 addEventListener('hashchange', showPage);
 addEventListener('click', openRow);
-caller.addEventListener('change', showAccount);
-caller.addEventListener('change', showPage);
+caller.addEventListener('change', beginAnew);
 listenToKeys();
 watchHealth();

@@ -11,8 +11,9 @@ const REST_MS = 1000;
 const PATIENCE_MS = 5000;
 const WHOAMI_EVERY_MS = 10_000;
 const MARKS = {warn: '⚠ ', bad: '⛔ '};
+const ASKING = [{level: 'unknown', sentence: 'Asking the server…'}];
 
-const known = {cluster: null, heardAt: 0, whoamiAt: 0, said: '', level: 'unknown', pageTitle: ''};
+const known = {callers: 0, cluster: null, heardAt: 0, whoamiAt: 0, said: '', level: 'unknown', pageTitle: ''};
 
 // Of the native port of this page's server. It is undefined unless the reader may see the servers.
 export const ownAddress = () => known.cluster?.servers.find((server) => server.self)?.address;
@@ -43,17 +44,24 @@ async function ask() {
     await askWhoami(options);
     known.whoamiAt = Date.now();
   }
+  const {callers} = known;
+  const {cluster, findings} = await askAsCaller(options);
+  if (callers !== known.callers) return ask();
+  known.cluster = cluster;
+  return findings;
+}
+
+async function askAsCaller(options) {
   if (caller.maySeeCluster()) {
     try {
-      known.cluster = await call('api/v1/cluster', options);
-      return judgeCluster(known.cluster);
+      const cluster = await call('api/v1/cluster', options);
+      return {cluster, findings: judgeCluster(cluster)};
     } catch (failure) {
       if (!failure.isRefusal) throw failure;
       doubtRights();
     }
   }
-  known.cluster = null;
-  return judgeReadiness(await askReadiness(options));
+  return {cluster: null, findings: judgeReadiness(await askReadiness(options))};
 }
 
 // A verdict that has changed replaces the old one even if that is selected.
@@ -98,12 +106,21 @@ async function look() {
 // A hidden tab asks nothing, so what it said before must not greet the reader as if it were true.
 function onReturn() {
   if (document.hidden || !known.heardAt || Date.now() - known.heardAt < PATIENCE_MS) return;
-  showFindings([{level: 'unknown', sentence: 'Asking the server…'}]);
+  showFindings(ASKING);
   showCluster({isOld: true});
+}
+
+// The next reader may not be allowed to see the servers.
+function forgetCluster() {
+  known.callers += 1;
+  known.cluster = null;
+  showFindings(ASKING);
+  showCluster({isOld: false});
 }
 
 export function watchHealth() {
   document.addEventListener('visibilitychange', onReturn);
   const hurry = poll(new AbortController().signal, REST_MS, look, {restMsMax: REST_MS});
+  caller.addEventListener('change', forgetCluster);
   caller.addEventListener('change', hurry);
 }

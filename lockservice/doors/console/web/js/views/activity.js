@@ -1,5 +1,5 @@
 // The events of all locks, of a prefix, or of one name.
-import {byId, h, update} from '../dom.js';
+import {byId, h, replace, update} from '../dom.js';
 import {addressOf, addressOfLock, nameOf} from '../route.js';
 import {userText} from '../text.js';
 import {showEvents} from './events.js';
@@ -10,7 +10,7 @@ export function showActivity({parameters, signal, onShown}) {
   const {before, ...place} = parameters;
   const scope = scopeOf(parameters);
   const isOfOneLock = Boolean(parameters.name || parameters.name_hex);
-  update(byId('activity-title'), isOfOneLock ? ['History of ',
+  replace(byId('activity-title'), isOfOneLock ? ['History of ',
     h('a.name', {href: addressOfLock(parameters)}, userText(parameters.name_hex ?? parameters.name))] : 'Activity');
   bindSearch(byId('activity-search'), {text: parameters.prefix, scope, signal},
     (to) => addressOf('activity', {prefix: to.text, scope: to.scope}));

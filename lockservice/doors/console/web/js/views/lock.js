@@ -1,6 +1,6 @@
 // One lock: its holders, its queue, a deadlock that it is part of, and its history.
 import {caller} from '../caller.js';
-import {byId, h, onAction, update} from '../dom.js';
+import {byId, h, onAction, replace, update} from '../dom.js';
 import {poll} from '../poll.js';
 import {addressOfLock, nameOf} from '../route.js';
 import {count, duration, number, userText} from '../text.js';
@@ -106,12 +106,14 @@ function draw(lock, age) {
 }
 
 let latest = null;
+let shown = null;  // the signal of the page that `latest` is on
 
 onAction(byId('lock'), 'break', async (button) => {
   const hold = latest.holders.find((one) => keyOf(one) === button.closest('tr').dataset.key);
+  const page = shown;
   const outcome = hold ? await askToBreak(latest, hold) : 'That grant has ended already.';
-  if (!outcome) return;
-  update(byId('lock-outcome'), outcome);
+  if (!outcome || page.aborted) return;
+  replace(byId('lock-outcome'), outcome);
   byId('lock-outcome').hidden = false;
   byId('lock-outcome').focus();
 });
@@ -129,7 +131,7 @@ export function showLock({parameters, signal, onShown}) {
   const hurry = poll(signal, REST_MS, async () => {
     const lock = await read(signal);
     if (!lock) return;
-    latest = lock;
+    [latest, shown] = [lock, signal];
     draw(lock, age);
     onShown();
   }, {restMsMax: 5 * REST_MS});
