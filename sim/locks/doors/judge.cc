@@ -138,7 +138,15 @@ void DoorJudge::OnWaitEnds(const DoorAttempt& attempt) {
 }
 
 void DoorJudge::OnBelief(const ClientHost& client, const DoorAttempt& attempt, Instant until) {
-  if (IsAnyones(attempt)) return;
+  // Of two locks, one may become anyone's later. The client can still shorten or free the other.
+  if (IsAnyones(attempt)) {
+    for (const std::string& name : attempt.names) {
+      Lock& lock = names_.at(name);
+      if (lock.belief && lock.states.back().token == TokenOf(attempt, name))
+        lock.belief->until = std::min(lock.belief->until, until);
+    }
+    return;
+  }
   ++told_;
   const Belief belief{&client, client.clock_epoch(), until,
                       attempt.waives_delay ? Duration{} : attempt.lock_delay,
