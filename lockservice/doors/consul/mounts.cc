@@ -1,6 +1,8 @@
 #include "lockservice/doors/consul/mounts.h"
 
 #include <array>
+#include <optional>
+#include <utility>
 
 #include "lockservice/doors/consul/call.h"
 #include "lockservice/doors/http/api/calls.h"
@@ -9,10 +11,12 @@
 namespace lockservice::doors::consul {
 namespace {
 
+constexpr std::string_view kDatacenter = "dc1";
+
 // `consul lock` and tooz ask for the node's name before they create a session.
 void ShowAgent(const Call& call, const std::string& /*rest*/) {
   http::JsonObject config;
-  config.Text("Datacenter", "dc1").Text("NodeName", kNodeName).Flag("Server", true);
+  config.Text("Datacenter", kDatacenter).Text("NodeName", kNodeName).Flag("Server", true);
   http::JsonObject member;
   member.Text("Name", kNodeName).Text("Addr", "127.0.0.1").Number("Status", 1);
   call.Reply({.body = http::JsonObject()
@@ -34,6 +38,24 @@ void RegisterNode(const Call& call, const std::string& /*rest*/) {
   const paxos::Result<bool> is_bare = IsBareNode(call.exchange().request().body);
   if (!is_bare.has_value()) return call.Fail(is_bare.error());
   *is_bare ? call.Reply(Verdict(true)) : call.RefuseUnoffered("There are no services or checks");
+}
+
+// The door has one set of keys, so a call for another set would read or overwrite the wrong key.
+// Consul gives the same statuses.
+std::optional<http::HttpResponse> RefusalOfOtherKeys(const http::HttpRequest& request) {
+  const auto is_other = [](std::optional<std::string_view> name, std::string_view own) {
+    return name && !name->empty() && *name != own;
+  };
+  if (is_other(http::Find(request.query, "dc"), kDatacenter) ||
+      is_other(http::Find(request.query, "datacenter"), kDatacenter))
+    return Error(500, "No path to datacenter: Quorate is only dc1, so name that or none");
+  for (const auto name : {http::Find(request.query, "ns"), http::Find(request.query, "partition"),
+                          http::Find(request.headers, "x-consul-namespace"),
+                          http::Find(request.headers, "x-consul-partition")}) {
+    if (is_other(name, "default"))
+      return Error(400, "Quorate has no namespace or partition other than default");
+  }
+  return std::nullopt;
 }
 
 struct Route {
@@ -58,6 +80,8 @@ constexpr std::array kRoutes{Route{"GET", "/v1/kv/", ReadKey},
 
 void ServeCall(http::Exchange& exchange) {
   const http::HttpRequest& request = exchange.request();
+  if (std::optional<http::HttpResponse> refusal = RefusalOfOtherKeys(request))
+    return exchange.Reply(*std::move(refusal));
   std::string allowed;
   for (const Route& route : kRoutes) {
     const bool fits = route.path.ends_with('/') ? request.path.starts_with(route.path)

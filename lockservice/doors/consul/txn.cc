@@ -66,6 +66,10 @@ paxos::Result<std::vector<TxnOperation>> ParseTxn(std::string_view body) {
     for (const auto& kind : item.get_object()) {
       if (name_of(kind) != "kv" || !kind.value().is_object()) continue;
       for (const auto& field : kind.value().get_object()) {
+        const bool names_keys = name_of(field) == "namespace" || name_of(field) == "partition";
+        if (const auto* text = field.value().if_string();
+            names_keys && text != nullptr && !text->empty() && *text != "default")
+          return wrong("Quorate has no " + name_of(field) + " other than default");
         if (!ReadOperationField(name_of(field), field.value(), operation))
           return wrong(name_of(field) + " has the wrong type");
       }

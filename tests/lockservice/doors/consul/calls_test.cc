@@ -39,6 +39,19 @@ class ConsulDoorTest : public leasing::MountFixture {
   }
 };
 
+TEST_F(ConsulDoorTest, ACallForAnotherDatacenterOrNamespaceTouchesNoKey) {
+  EXPECT_EQ(Put("a?dc=dc1&ns=default&partition=", "ours").body, "true");
+  for (const auto& [other, status] :
+       {std::pair("dc=us", 500), {"datacenter=us", 500}, {"ns=team", 400}, {"partition=b", 400}}) {
+    const std::string target = std::string("a?") + other;
+    for (const HttpResponse& response : {Put(target, "theirs"), Get(target), Delete(target)})
+      EXPECT_EQ(response.status, status) << other;
+  }
+  EXPECT_EQ(Ask("PUT", "/v1/txn", R"([{"KV":{"Verb":"delete","Key":"a","Namespace":"b"}}])").status,
+            400);
+  EXPECT_EQ(Get("a?raw&dc=").body, "ours");
+}
+
 TEST_F(ConsulDoorTest, ALongListingIsMadeInPiecesFromOneIndex) {
   for (int i = 0; i < 6; ++i) Put("k/" + std::to_string(i), std::string(30'000, 'v'));
   const HttpResponse undisturbed = Get("k/?recurse");
