@@ -11,6 +11,10 @@ namespace {
 constexpr std::size_t kClientNameBytesMax = 1024;
 constexpr std::string_view kWrongPassword =
     "WRONGPASS invalid username-password pair or user is disabled.";
+// Clients recognise the first sentence, which is that of Redis.
+constexpr std::string_view kHasNoPasswords =
+    "ERR AUTH <password> called without any password configured for the default user. Tokens need "
+    "`lockd run --access`";
 
 void WriteHello(RespWriter out, Resp version, std::int64_t id) {
   out.Map(7);
@@ -78,6 +82,18 @@ void SetTracking(Client& client, Words words) {
   client.Out().Ok();
 }
 
+// `words` is a token, or a user and a token. False: the client has got an error. Without access
+// rules nobody checks the token. Only the user `default` then takes any, as in Redis.
+bool LogIn(Client& client, Words words) {
+  const std::string_view user = words.size() == 2 ? words.front() : "";
+  const bool is_admitted = Admit(client, user, words.back()).ok();
+  const bool is_ignored =
+      is_admitted && !words.back().empty() && client.caller && client.caller->token_digest.empty();
+  if (is_admitted && (!is_ignored || user == "default")) return true;
+  client.Out().Error(is_ignored && words.size() == 1 ? kHasNoPasswords : kWrongPassword);
+  return false;
+}
+
 }  // namespace
 
 paxos::Status Admit(Client& client, std::string_view user, std::string_view token) {
@@ -113,8 +129,7 @@ void Hello(Client& client, Words words) {
       return client.Out().Error("ERR Syntax error in HELLO option");
     }
   }
-  if (!auth.empty() && !Admit(client, auth[0], auth[1]).ok())
-    return client.Out().Error(kWrongPassword);
+  if (!auth.empty() && !LogIn(client, auth)) return;
   client.name = std::move(name);
   NameCaller(client);
   client.version = static_cast<Resp>(*version);
@@ -122,8 +137,7 @@ void Hello(Client& client, Words words) {
 }
 
 void Auth(Client& client, Words words) {
-  const paxos::Status admitted = Admit(client, words.size() == 3 ? words[1] : "", words.back());
-  admitted.ok() ? client.Out().Ok() : client.Out().Error(kWrongPassword);
+  if (LogIn(client, words.subspan(1))) client.Out().Ok();
 }
 
 void ClientCommand(Client& client, Words words) {

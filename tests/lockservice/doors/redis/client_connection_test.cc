@@ -108,6 +108,14 @@ TEST_F(RedisConnectionTest, AWrongPasswordChangesNothing) {
   EXPECT_EQ(ann_.Ask("SETNX k a\r\nSET k a NX"), std::string(kOne) + kNil);
 }
 
+TEST_F(RedisConnectionTest, APasswordThatNobodyChecksIsAnErrorAsInRedis) {
+  gateway_.ignores_tokens = true;
+  EXPECT_TRUE(ann_.Ask("AUTH nonsense").starts_with("-ERR AUTH <password> called without any"));
+  for (const char* named : {"AUTH ann nonsense", "HELLO 3 AUTH ann nonsense"})
+    EXPECT_EQ(CodeOf(ann_.Ask(named)), "-WRONGPASS") << named;
+  EXPECT_EQ(ann_.Ask("AUTH default nonsense\r\nSETNX k a"), std::string(kOk) + kOne);
+}
+
 TEST_F(RedisConnectionTest, ACertificateNeedsNoPassword) {
   gateway_.has_rules = true;
   ann_.stream.certificate = paxos::net::Certified{.user = "ann"};

@@ -28,7 +28,8 @@ class FollowerGateway final : public Gateway {
 
   paxos::Result<Caller> Admit(const Credentials& shown) override {
     Caller caller{shown.door, shown.remote, shown.certificate ? shown.certificate->user : ""};
-    if (shown.token.empty()) return caller;
+    if (shown.token.empty() || ignores_tokens) return caller;
+    caller.token_digest = "digest";
     if (!shown.token.starts_with("of-")) return Forbidden();
     caller.user = shown.token.substr(3);
     if (!shown.user.empty() && shown.user != caller.user) return Forbidden();
@@ -89,6 +90,7 @@ class FollowerGateway final : public Gateway {
   [[nodiscard]] bool is_cut_off() const override { return table_.is_cut_off(); }
 
   bool has_rules = false;
+  bool ignores_tokens = false;          // as a server without an access file does
   std::optional<std::string> hidden{};  // a name that nobody has rights to
   std::optional<std::string> read_only{};
   int long_tasks = 0;
