@@ -23,12 +23,4 @@ void Disputes::Report(const DoorContext& context, Door door, const std::string& 
                   door == Door::kRedis ? ", --redis-del user" : ""));
 }
 
-bool Disputes::MayTakeForLate(const std::string& lock, LeaseId expired) {
-  constexpr std::size_t kRememberedMax = 10'000;
-  if (taken_for_late_.size() == kRememberedMax) taken_for_late_.clear();
-  if (taken_for_late_.try_emplace(lock, expired).first->second == expired) return true;
-  taken_for_late_.erase(lock);
-  return false;
-}
-
 }  // namespace lockservice::doors

@@ -34,10 +34,6 @@ class Disputes {
   // Counts and logs a request under rule 3. The log names at most 100 locks an hour, since it has
   // room for only so many different warnings.
   void Report(const DoorContext& context, Door door, const std::string& lock);
-  // A door asks this before it leaves a refusal uncontested, because the connection looks late. The
-  // connections of a pool can look so for ever, so only every second `expired` grant of a lock
-  // counts.
-  bool MayTakeForLate(const std::string& lock, LeaseId expired);
   [[nodiscard]] std::uint64_t CountOf(Door door) const {
     return counts_.contains(door) ? counts_.at(door) : 0;
   }
@@ -45,7 +41,6 @@ class Disputes {
  private:
   bool refuses_ = true;
   std::map<Door, std::uint64_t> counts_;
-  std::map<std::string, LeaseId> taken_for_late_;
   std::set<std::string> named_;
   paxos::Instant named_since_{};
 };

@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "lockservice/doors/redis/locks/guard.h"
 #include "lockservice/doors/redis/scripts/lua.h"
 #include "lockservice/doors/redis/scripts/redisson.h"
 #include "lockservice/doors/redis/scripts/semaphores.h"
@@ -189,6 +190,8 @@ void Commands::Answer(const LockRequest& request, const LockOutcome& outcome) {
         "until `lockctl break`; use SET with NX and PX");
   }
   client_.was_overloaded = outcome.failure.code() == paxos::ErrorCode::kOverloaded;
+  for (const auto& [name, reading] : ReadingsIn(request, outcome, *client_.caller))
+    client_.grants.NoteRead(name, reading);
   WriteOutcome(client_.Out(), *client_.caller, request, outcome);
   if (client_.tracks_keys) subscriptions_.Track(request, outcome);
 }

@@ -11,8 +11,9 @@ namespace {
 
 using lockservice::Token;
 
-// [INV-45] Two clients take one lock from each other with scripts, and rewrite it as holders. The
-// token that FENCE gives for a value is above all that the lock had with earlier values.
+// [INV-45] Two clients take one lock from each other with scripts, and rewrite it as holders, also
+// with SET. The token that FENCE gives for a value is above all that the lock had with earlier
+// values, and a value whose write got OK was stored.
 class TakeoverProbe final : public DoorProbe {
  public:
   explicit TakeoverProbe(const Setting& setting) : DoorProbe(setting, DoorPort::kRedis) {}
@@ -50,6 +51,10 @@ return redis.call('set', name, ARGV[1], 'px', 1500))";
     is_rewriting_ = present == value_ && !value_.empty();
     value_ = kJob + NewName("holder");
     if (present.empty()) return Send(RespOf({"SET", kName, value_, "NX", "PX", "1500"}));
+    if (is_rewriting_ && ++rewrites_ % 2 == 0) {
+      return Send(rewrites_ % 4 == 0 ? RespOf({"SET", kName, value_, "XX", "KEEPTTL"})
+                                     : RespOf({"SET", kName, value_, "XX", "PX", "1500"}));
+    }
     const std::uint64_t way = is_rewriting_ ? 0 : random().Below(3);
     if (way == 2) return Send(RespOf({"EVAL", kSteal, "0", value_}));
     Send(RespOf(
@@ -75,6 +80,7 @@ return redis.call('set', name, ARGV[1], 'px', 1500))";
       PAXOS_CHECK("INV-45", told > tokens.before || !tokens.has_level, value_, told);
       CountJudged();
     }
+    PAXOS_CHECK("INV-30", bytes != "+OK\r\n" || tokens_.contains(value_), value_);
     // A read may miss a write that nobody has acknowledged yet.
     const bool says_lost =
         is_asking_ && bytes == "$-1\r\n" && tokens_.at(value_).written <= asked();
@@ -93,6 +99,7 @@ return redis.call('set', name, ARGV[1], 'px', 1500))";
   std::string value_;  // that it has written last
   bool is_asking_ = false;
   bool is_rewriting_ = false;
+  std::uint64_t rewrites_ = 0;
   Token newest_{};
   std::map<std::string, Tokens> tokens_;  // by value
 };

@@ -10,7 +10,7 @@ enum class DelRule : std::uint8_t {
   kOwn,  // those that were taken on the same connection
   // All. But after a grant has expired, only the holder's connection may free or shorten the next
   // grant of that key, if that has a TTL (time to live). A refused DEL keeps this from going on for
-  // ever: see ContestLease.
+  // ever: see ContestLease. A connection whose own grant has expired frees no later grant.
   kUser,
   kAny,  // all
 };

@@ -10,22 +10,32 @@ namespace {
 using lockservice::detail::kExpiredAfterRefusal;
 using lockservice::detail::kExpiredAsAsked;
 
-// Whether the grant is known to have ended without its holder's doing.
-bool WasLost(Gateway& gateway, const Caller& caller, const std::string& name, LeaseId lease) {
+using Loss = OwnGrants::Loss;
+
+Loss LossIn(const Event& end) {
+  if (end.change == Change::kRemoved) return Loss::kBroken;
+  if (end.data == kExpiredAfterRefusal) return Loss::kExpiredAfterRefusal;
+  return end.data == kExpiredAsAsked ? Loss::kExpiredAsAsked : Loss::kExpired;
+}
+
+// None: the grant was released, or the lock's history does not reach back to its end.
+std::optional<Loss> FindLoss(Gateway& gateway, const Caller& caller, const std::string& name,
+                             LeaseId lease) {
   const auto is_loss = [lease](const Event& end) {
-    return end.session == lease && end.data != kExpiredAfterRefusal &&
-           end.data != kExpiredAsAsked &&
+    return end.session == lease &&
            (end.change == Change::kExpired || end.change == Change::kRemoved);
   };
   ReadEvents read{name};
   read.after = EndOf(paxos::CommandIndex{FirstOfItsCommand(lease).value() - 1});
   for (;;) {
     const auto peeked = gateway.Peek(caller, read);
-    if (!peeked.has_value()) return true;
+    if (!peeked.has_value()) return Loss::kUnknown;
     const auto& page = std::get<EventPage>(peeked->reply);
-    if (std::ranges::any_of(page.events, is_loss)) return true;
+    if (const auto end = std::ranges::find_if(page.events, is_loss); end != page.events.end())
+      return LossIn(*end);
     // Its events end where another lease is granted the lock.
-    if (!page.more || (!page.events.empty() && page.events.back().session > lease)) return false;
+    if (!page.more || (!page.events.empty() && page.events.back().session > lease))
+      return std::nullopt;
     read.after = page.through;
   }
 }
@@ -38,13 +48,30 @@ void ForgetUnlessLate(Gateway& gateway, const Caller& caller, const std::string&
                       const LeaseView& lock, OwnGrants& grants) {
   const OwnGrants::Grant* grant = grants.Find(name);
   if (grant == nullptr || !lock.lease || grant->lease == lock.lease->id) return;
-  if (grant->came_late_at ? grant->came_late_at != lock.lease->id
-                          : !WasLost(gateway, caller, name, grant->lease))
-    grants.Remove(name);
+  if (grant->came_late_at && grant->came_late_at != lock.lease->id) return grants.Remove(name);
+  if (grant->loss != Loss::kUnknown) return;
+  const std::optional<Loss> loss = FindLoss(gateway, caller, name, grant->lease);
+  loss ? grants.Replace(name, {grant->lease, 0, *loss, grant->came_late_at}) : grants.Remove(name);
+}
+
+Readings ReadingsIn(const LockRequest& request, const LockOutcome& outcome, const Caller& caller) {
+  const bool shows_values = request.wording == Wording::kValue ||
+                            request.wording == Wording::kValues ||
+                            (request.wording == Wording::kValueIfDone && outcome.is_done);
+  Readings readings;
+  for (std::size_t place = 0; outcome.failure.ok() && place < outcome.views.size(); ++place) {
+    const LeaseView& view = outcome.views[place];
+    const bool has_written = outcome.is_done && WritesNewValue(request, view, caller);
+    if (!has_written && !(shows_values && IsOfTenant(view, caller))) continue;
+    const std::string& value = has_written ? request.value : view.holder->note;
+    readings.emplace_back(request.names[place], OwnGrants::Reading::Of(view.lease->id, value));
+  }
+  return readings;
 }
 
 // If the client is the late one, the holder is another client, which may come late too. But a
-// late client deletes only once, so a connection that insists may well be the holder's.
+// late client deletes only once, so a connection that insists may well be the holder's. So may
+// one whose own expiry had an excuse, or each refusal of a pool would bring two more.
 std::vector<LeaseAction> ReportDisputes(Client& client, const Rehearsal& rehearsal,
                                         const std::vector<LockRequest>& requests) {
   Disputes& disputes = client.gateway().disputes();
@@ -57,15 +84,16 @@ std::vector<LeaseAction> ReportDisputes(Client& client, const Rehearsal& rehears
   for (const std::string& name : disputed) {
     disputes.Report(client.commons.context, Door::kRedis, name);
     const OwnGrants::Grant* lost = client.grants.Find(name);
-    if (may_be_holder && lost != nullptr && !lost->came_late_at)
-      may_be_holder = !disputes.MayTakeForLate(name, lost->lease);
+    if (lost != nullptr && !lost->came_late_at && lost->loss != Loss::kExpiredAfterRefusal &&
+        lost->loss != Loss::kExpiredAsAsked)
+      may_be_holder = false;
     if (requests.empty() || std::ranges::any_of(requests, &LockRequest::frees))
       client.grants.NoteLate(name, view_of(name).lease.value_or(LeaseFacts{}).id);
   }
   // A refused script frees none of its locks, and a refused command none of those that it names.
   std::set<std::string> left = requests.empty() ? rehearsal.touched() : std::set<std::string>{};
   for (const LockRequest& request : requests) {
-    if (request.verb != Verb::kLook &&
+    if ((request.verb != Verb::kLook || request.evidence == Evidence::kEither) &&
         std::ranges::find_first_of(request.names, disputed) != request.names.end())
       left.insert(request.names.begin(), request.names.end());
   }

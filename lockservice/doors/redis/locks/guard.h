@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "lockservice/doors/redis/locks/rehearsal.h"
@@ -13,6 +14,10 @@ namespace lockservice::doors::redis {
 // the present `lock`, which must be from a linearizable read.
 void ForgetUnlessLate(Gateway& gateway, const Caller& caller, const std::string& name,
                       const LeaseView& lock, OwnGrants& grants);
+
+// The values of the caller's locks that its connection knows once it has the answer, by name.
+using Readings = std::vector<std::pair<std::string, OwnGrants::Reading>>;
+Readings ReadingsIn(const LockRequest& request, const LockOutcome& outcome, const Caller& caller);
 
 // Reports the disputes that `requests` have met, or a script if there are none. Gives the calls
 // that record a refusal.

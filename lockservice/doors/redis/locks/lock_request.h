@@ -40,7 +40,7 @@ enum class Verb : std::uint8_t {
 enum class Evidence : std::uint8_t {
   kValue,       // it knows the value
   kConnection,  // it took the key on this connection, or the DelRule lets it pass
-  kEither,
+  kEither,      // of SET with XX: the value, or what Planner::MayWriteNewValue asks for
 };
 
 // What is answered: for yes, and for no.

@@ -10,7 +10,8 @@ namespace {
 constexpr std::string_view kScriptSaysNo = "ERR ERROR";
 constexpr std::string_view kIsNoCache =
     "ERR Quorate keeps only locks, and is no cache. Without NX, this command only extends a lock "
-    "that is held with this very value, or replaces one that has no TTL";
+    "that is held with this very value, or replaces one that has no TTL, or that this connection "
+    "has taken or read";
 
 std::int64_t LeastLeft(const LockOutcome& outcome) {
   std::int64_t least = std::numeric_limits<std::int64_t>::max();
@@ -118,9 +119,10 @@ bool IsHeldWithValue(const LeaseView& view, const Caller& caller, const std::str
   return IsOfTenant(view, caller) && view.holder->note == value;
 }
 
-bool Overwrites(const LockRequest& request, const LeaseView& view, const Caller& caller) {
-  return request.wording == Wording::kOkOrNoCache && IsOfTenant(view, caller) &&
-         !view.lease->deadline && view.holder->note != request.value;
+bool WritesNewValue(const LockRequest& request, const LeaseView& view, const Caller& caller) {
+  const bool writes = request.wording == Wording::kOkOrNoCache || request.verb == Verb::kReplace ||
+                      request.evidence == Evidence::kEither;
+  return writes && IsOfTenant(view, caller) && view.holder->note != request.value;
 }
 
 bool AwaitsToken(const LockRequest& request, const LeaseView& view, const Caller& caller) {

@@ -35,8 +35,8 @@ inline bool ShowsCompanion(const LeaseView& view) {
 // Values are public, so a hold of another door or user never counts.
 bool IsOfTenant(const LeaseView& view, const Caller& caller);
 bool IsHeldWithValue(const LeaseView& view, const Caller& caller, const std::string& value);
-// It is a plain SET that takes the place of the caller's lock, since that has no TTL.
-bool Overwrites(const LockRequest& request, const LeaseView& view, const Caller& caller);
+// It is a SET without NX or IFEQ, or a GETSET, and has another value than the caller's lock.
+bool WritesNewValue(const LockRequest& request, const LeaseView& view, const Caller& caller);
 // It is a FENCE that can be answered only when the lock has got a new token.
 bool AwaitsToken(const LockRequest& request, const LeaseView& view, const Caller& caller);
 

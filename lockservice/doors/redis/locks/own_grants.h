@@ -1,4 +1,5 @@
-// The grants that were made on one connection, for commands such as DEL that name no value.
+// The grants that were made on one connection, and the values that it has read. They decide about
+// commands that do not name the present value, such as DEL or a SET of a new value.
 //
 // Only hashes of names and values are kept. That is safe, since they only choose the lease that a
 // call names: a lease that does not hold the name, or not with the value, changes nothing.
@@ -6,6 +7,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string_view>
@@ -21,18 +23,43 @@ class OwnGrants {
   // At least so many of the latest are remembered, and at most twice as many.
   static constexpr std::size_t kRememberedMin = 1024;
 
+  // How a grant has ended without a release.
+  enum class Loss : std::uint8_t {
+    kUnknown,  // the lock's history has not been read
+    kExpired,
+    kBroken,
+    kExpiredAfterRefusal,  // of another connection, which was probably of the same pool
+    kExpiredAsAsked,       // its TTL (time to live) had been shortened
+  };
+
   struct Grant {
     LeaseId lease{};
     std::size_t value_hash = 0;
+    Loss loss = Loss::kUnknown;
     // Once it has expired: the later grant that the connection has tried to free.
     std::optional<LeaseId> came_late_at{};
     [[nodiscard]] bool MayHave(std::string_view value) const { return value_hash == Hash(value); }
   };
 
+  // The value that a grant had when the connection was told of it.
+  struct Reading {
+    LeaseId lease{};
+    std::size_t value_hash = 0;
+    static Reading Of(LeaseId lease, std::string_view value) { return {lease, Hash(value)}; }
+    friend bool operator==(const Reading&, const Reading&) = default;
+  };
+
   void Add(std::string_view name, std::string_view value, LeaseId lease) {
-    if (newer_.size() >= kRememberedMin) older_ = std::exchange(newer_, {});
-    newer_[Hash(name)] = {lease, Hash(value)};
+    grants_.Put(name, {lease, Hash(value)});
     Note(lease);
+  }
+  // Copies what `other` knows of one name.
+  void AddFrom(const OwnGrants& other, std::string_view name) {
+    if (const Grant* grant = other.Find(name)) {
+      grants_.Put(name, *grant);
+      Note(grant->lease);
+    }
+    if (const Reading* reading = other.readings_.Find(name)) readings_.Put(name, *reading);
   }
   // Of any grant.
   void Note(LeaseId lease) { newest_ = std::max(newest_, FirstOfItsCommand(lease)); }
@@ -49,29 +76,49 @@ class OwnGrants {
   }
 
   // Null: there is none. The grant may have ended since.
-  [[nodiscard]] const Grant* Find(std::string_view name) const {
-    for (const Table* table : {&newer_, &older_}) {
-      if (const auto found = table->find(Hash(name)); found != table->end()) return &found->second;
-    }
-    return nullptr;
-  }
+  [[nodiscard]] const Grant* Find(std::string_view name) const { return grants_.Find(name); }
+  void Replace(std::string_view name, Grant grant) { grants_.Put(name, grant); }
+  void Remove(std::string_view name) { grants_.Remove(name); }
 
   void NoteLate(std::string_view name, LeaseId successor) {
-    if (const Grant* grant = Find(name)) newer_[Hash(name)] = {grant->lease, 0, successor};
+    if (const Grant* grant = Find(name)) Replace(name, {grant->lease, 0, grant->loss, successor});
   }
 
-  void Remove(std::string_view name) {
-    newer_.erase(Hash(name));
-    older_.erase(Hash(name));
+  void NoteRead(std::string_view name, Reading reading) { readings_.Put(name, reading); }
+  [[nodiscard]] bool HasRead(std::string_view name, Reading reading) const {
+    const Reading* last = readings_.Find(name);
+    return last != nullptr && *last == reading;
   }
 
  private:
-  using Table = std::unordered_map<std::size_t, Grant>;
-
   static std::size_t Hash(std::string_view text) { return std::hash<std::string_view>{}(text); }
 
-  Table newer_;
-  Table older_;
+  // An entry for each of the latest names.
+  template <class Entry>
+  class Latest {
+   public:
+    void Put(std::string_view name, Entry entry) {
+      if (newer_.size() >= kRememberedMin) older_ = std::exchange(newer_, {});
+      newer_[Hash(name)] = entry;
+    }
+    [[nodiscard]] const Entry* Find(std::string_view name) const {
+      for (const auto* table : {&newer_, &older_}) {
+        if (const auto at = table->find(Hash(name)); at != table->end()) return &at->second;
+      }
+      return nullptr;
+    }
+    void Remove(std::string_view name) {
+      newer_.erase(Hash(name));
+      older_.erase(Hash(name));
+    }
+
+   private:
+    std::unordered_map<std::size_t, Entry> newer_;
+    std::unordered_map<std::size_t, Entry> older_;
+  };
+
+  Latest<Grant> grants_;
+  Latest<Reading> readings_;
   LeaseId newest_{};
   std::optional<LeaseId> horizon_{};
 };

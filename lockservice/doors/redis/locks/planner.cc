@@ -19,7 +19,7 @@ bool HasDeadline(const LeaseView& view) { return view.lease && view.lease->deadl
 
 // A follower hears of a grant later than its client does, so its state would say "not held".
 bool Planner::PlanFromOwnGrant(Calls& calls) const {
-  const bool is_by_value = request_.evidence == Evidence::kValue;
+  const bool is_by_value = request_.evidence != Evidence::kConnection;
   if (request_.names.size() != 1 || (is_by_value && !request_.frees()) || request_.removes_ttl())
     return false;
   const OwnGrants::Grant* grant = grants_.Find(request_.names.front());
@@ -69,7 +69,7 @@ void Planner::PlanForHeld(Calls& calls) const {
 // It names no token: that would also free, or shorten, the other keys of the grant.
 void Planner::PlanOnLease(std::vector<std::string> names, LeaseId lease, Calls& calls) const {
   Proof proof{.lease = lease};
-  if (request_.evidence == Evidence::kValue) proof.note = request_.value;
+  if (request_.evidence != Evidence::kConnection) proof.note = request_.value;
   if (request_.frees()) {
     calls.emplace_back(FreeHeld{std::move(names), std::move(proof)});
     return;
@@ -84,9 +84,6 @@ void Planner::PlanOnLease(std::vector<std::string> names, LeaseId lease, Calls& 
   // The holder may set a later deadline before this call is applied.
   if (request_.evidence == Evidence::kConnection && IsDisputed(0))
     keep.seen = seen_.views[0].lease->deadline ? leasing::kNeverShortens : paxos::LogTime{};
-  if (request_.evidence == Evidence::kEither && IsLate(0) && first.holder &&
-      first.holder->note != request_.value)
-    keep.seen = leasing::kNeverShortens;
   if (grants_.horizon())
     keep.seen = keep.seen.value_or(paxos::LogTime{});  // it may have had no TTL
   calls.emplace_back(std::move(keep));
@@ -108,17 +105,19 @@ bool Planner::IsHeld(std::size_t place) const {
       (!has_read_ || MillisecondsLeft(view, seen_.log_time) < *request_.left_ms_min))
     return false;
   if (request_.removes_ttl() && !has_read_ && !IsOfRenewalsLevel(view)) return false;
-  if (request_.evidence != Evidence::kValue && IsOwnGrant(place)) return true;
   if (request_.evidence == Evidence::kConnection) return MayActWithoutValue(place);
-  if (request_.evidence == Evidence::kEither && MayBeStamped(place)) return true;
   return view.holder->note == request_.value || GetsNewValue(view);
 }
 
-// ShedLock extends by SET XX with a new time stamp as the value. OK would tell a late client that
-// it holds its successor's lock.
-bool Planner::MayBeStamped(std::size_t place) const {
-  return request_.wording == Wording::kOkOrNil && has_read_ && del_rule_ != DelRule::kOwn &&
-         !IsDisputed(place);
+// Being of the same user is not enough, since without access rules everybody is. And OK would tell
+// a late client that it holds its successor's lock.
+bool Planner::MayWriteNewValue() const {
+  if (IsOwnGrant(0)) return true;
+  if (del_rule_ == DelRule::kAny && request_.evidence == Evidence::kEither) return true;
+  const LeaseView& view = seen_.views.front();
+  return del_rule_ != DelRule::kOwn && !IsLate(0) &&
+         grants_.HasRead(request_.names.front(),
+                         OwnGrants::Reading::Of(view.lease->id, view.holder->note));
 }
 
 // A rewrite does not compare the note, so this server's state will not do.
@@ -134,16 +133,18 @@ bool Planner::IsOwnGrant(std::size_t place) const {
   return grant != nullptr && view.lease && view.lease->id == grant->lease;
 }
 
-// See ForgetUnlessLate.
+// See ForgetUnlessLate. Some clients end each of their locks by shortening it, on any connection.
 bool Planner::IsLate(std::size_t place) const {
-  return grants_.Find(request_.names[place]) != nullptr && !IsOwnGrant(place);
+  const OwnGrants::Grant* grant = grants_.Find(request_.names[place]);
+  return grant != nullptr && !IsOwnGrant(place) &&
+         (grant->loss != OwnGrants::Loss::kExpiredAsAsked || request_.frees());
 }
 
-// The client may be the late holder of the grant before this one.
+// The client may be the late holder of an earlier grant.
 bool Planner::IsDisputed(std::size_t place) const {
   const LeaseView& view = seen_.views[place];
-  return del_rule_ == DelRule::kUser && view.lease && !view.lease->is_undisputed &&
-         (view.is_eased ? IsLate(place) : !IsOwnGrant(place));
+  if (del_rule_ != DelRule::kUser || !view.lease || IsOwnGrant(place)) return false;
+  return IsLate(place) || (!view.lease->is_undisputed && !view.is_eased);
 }
 
 // For a lock of the client's tenant.
@@ -152,7 +153,13 @@ bool Planner::MayActWithoutValue(std::size_t place) const {
   if (!IsDisputed(place)) return true;
   if (!has_read_) return false;  // this server's state may not show the lock's TTL yet
   const std::optional<paxos::LogTime>& deadline = seen_.views[place].lease->deadline;
-  if (!deadline) return true;  // a refusal would leave it for ever
+  // Refusals could leave it for ever. But if the connection's own grant had a TTL, the holder of
+  // this one is probably about to set one too, so the connection is refused once.
+  if (!deadline) {
+    const OwnGrants::Grant* lost = grants_.Find(request_.names[place]);
+    return !request_.frees() || lost == nullptr || lost->came_late_at ||
+           lost->loss == OwnGrants::Loss::kBroken;
+  }
   return !request_.frees() &&
          seen_.log_time + paxos::ClockDrift{}.Lengthen(request_.ttl) >= *deadline;
 }
@@ -171,8 +178,8 @@ std::optional<std::string> Planner::WhyRefused() const {
   const LeaseView& first = seen_.views.front();
   if (request_.evidence == Evidence::kEither && request_.wording == Wording::kOkOrNil &&
       request_.verb != Verb::kLook && !first.is_free && !IsHeld(0)) {
-    return "SET with XX does not extend this lock: it is broken, or another user's, or this client "
-           "may be late (--redis-del). Name its value, as in SET key value IFEQ value PX ms";
+    return "SET with XX does not change this lock: it is broken or shared, or belongs to another "
+           "user or door";
   }
   if (request_.evidence != Evidence::kConnection) return std::nullopt;
   for (std::size_t place = 0; place < request_.names.size(); ++place) {
@@ -186,7 +193,7 @@ std::optional<std::string> Planner::WhyRefused() const {
     const std::string why =
         del_rule_ == DelRule::kOwn
             ? ", so it may be another client's (--redis-del own)"
-            : ", and the grant before it may have expired, so this client may be late "
+            : ", and an earlier grant may have expired, so this client may be late "
               "(--redis-del user)";
     return "this lock was not taken on this connection" + why +
            ". Name its value, as in DELEX key IFEQ value, or use lockctl break";

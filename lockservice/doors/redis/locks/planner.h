@@ -39,7 +39,8 @@ class Planner {
   [[nodiscard]] std::vector<std::string> Disputed() const;
   // [U1] Whether the servers can do what is asked.
   [[nodiscard]] paxos::Status CheckLevel() const;
-  [[nodiscard]] bool IsOwnGrant(std::size_t place) const;
+  // Whether the connection shows that it may be the holder of the only lock, which is its tenant's.
+  [[nodiscard]] bool MayWriteNewValue() const;
 
  private:
   void PlanTry(Calls& calls) const;
@@ -47,7 +48,7 @@ class Planner {
   void PlanOnLease(std::vector<std::string> names, LeaseId lease, Calls& calls) const;
   [[nodiscard]] bool IsHeld(std::size_t place) const;
   [[nodiscard]] bool GetsNewValue(const LeaseView& view) const;
-  [[nodiscard]] bool MayBeStamped(std::size_t place) const;
+  [[nodiscard]] bool IsOwnGrant(std::size_t place) const;
   [[nodiscard]] bool IsLate(std::size_t place) const;
   [[nodiscard]] bool IsDisputed(std::size_t place) const;
   [[nodiscard]] bool MayActWithoutValue(std::size_t place) const;

@@ -14,7 +14,7 @@ constexpr LeaseId kLeaseOfCompanions{1};  // no lease has it, since a session co
 }  // namespace
 
 void Rehearsal::Add(const std::string& name, Lock lock) {
-  if (const OwnGrants::Grant* own = client_.grants.Find(name)) grants_.Add(name, "", own->lease);
+  grants_.AddFrom(client_.grants, name);
   locks_.emplace(name, std::move(lock));
 }
 
@@ -45,8 +45,9 @@ std::optional<LockOutcome> Rehearsal::Play(const LockRequest& request, std::size
     return LockOutcome{
         Wrong("the token of a new lock or value is known only after EXEC, or after the script")};
   if (AwaitsToken(request, first.view, caller_)) tokens_due_.insert(request.names.front());
-  if (request.verb == Verb::kReplace || (request.is_plain_set() && first.is_watched) ||
-      Overwrites(request, first.view, caller_))
+  if (WritesNewValue(request, first.view, caller_) && !request.replaces_any)
+    return WriteNewValue(request);
+  if (request.verb == Verb::kReplace || (request.is_plain_set() && first.is_watched))
     return Replace(request);
   return Decide(request);
 }
@@ -89,8 +90,50 @@ LockOutcome Rehearsal::Decide(const LockRequest& request) {
   return outcome;
 }
 
-// Only a script takes over a lock with a TTL (time to live), since a command cannot have looked at
-// it. And if a waiter came between the two grants, the client would not have the lock.
+// A lock with a TTL (time to live) keeps its grant, and FENCE draws the token of the new value. One
+// without a TTL has its end in its value, so a new value is usually a successor's.
+LockOutcome Rehearsal::WriteNewValue(const LockRequest& request) {
+  const std::string& name = request.names.front();
+  const Lock& lock = locks_.at(name);
+  const bool is_xx = request.evidence == Evidence::kEither;
+  const bool keeps_ttl = request.verb == Verb::kLook;
+  LockOutcome outcome = Look(request);
+  if (lock.form == Form::kCompanion) {
+    Put({name, request.value, keeps_ttl ? std::nullopt : std::optional(request.ttl)});
+    outcome.is_done = true;
+    return outcome;
+  }
+  const bool is_endless = !lock.view.lease->deadline;
+  // [U1] Below that level, FENCE would give one token for two values.
+  const bool can_rewrite = lock.form == Form::kPlain && CanRewrite(name) &&
+                           client_.gateway().feed().level >= kTakeoversLevel;
+  if (can_rewrite && (is_xx || !is_endless) && AdmitNewValue(request, outcome)) {
+    LockRequest keep{.verb = Verb::kKeep, .names = {name}, .value = lock.view.holder->note};
+    keep.ttl = request.ttl;
+    outcome.is_done = keeps_ttl || Decide(keep).is_done;
+    if (outcome.is_done) Rewrite({name, request.value});
+  } else if (is_endless) {
+    outcome = Replace(request);
+  }
+  if (outcome.is_done || !outcome.failure.ok() || !is_xx) return outcome;
+  return {Wrong(
+      "SET with XX stores a new value only in an unbroken lock that this connection has taken or "
+      "has read, and not if this client may be late (--redis-del). The lock stays as it is")};
+}
+
+// Libraries extend and end their locks by SET with XX, so its refusal is treated as that of a DEL.
+bool Rehearsal::AdmitNewValue(const LockRequest& request, const LockOutcome& seen) {
+  const DelRule rule = client_.commons.options.del_rule;
+  if (Planner(request, seen, caller_, grants_, rule, true).MayWriteNewValue()) return true;
+  if (request.evidence != Evidence::kEither || rule != DelRule::kUser ||
+      !seen.views.front().lease->deadline)
+    return false;
+  disputed_.push_back(request.names.front());
+  return !client_.gateway().disputes().refuses();
+}
+
+// Only a script takes over a lock with a TTL. And if a waiter came between the two grants, the
+// client would not have the lock.
 LockOutcome Rehearsal::Replace(const LockRequest& request) {
   LockOutcome outcome = Look(request);
   const Lock& lock = locks_.at(request.names.front());
@@ -107,6 +150,10 @@ LockOutcome Rehearsal::Replace(const LockRequest& request) {
     if (lock.is_awaited || !IsOfTenant(lock.view, caller_) ||
         (lock.view.lease->deadline && !request.replaces_any))
       return outcome;
+    // Whoever replaces a lock without a TTL does not take it for its own, and so is not late.
+    const OwnGrants::Grant* own = grants_.Find(request.names.front());
+    if (!lock.view.lease->deadline && own != nullptr && own->lease != lock.view.lease->id)
+      grants_.Remove(request.names.front());
     const LockOutcome freed =
         Decide({Verb::kFree, Wording::kFreedCount, Evidence::kConnection, request.names});
     if (!freed.failure.ok()) return freed;

@@ -53,7 +53,7 @@ class Rehearsal {
   [[nodiscard]] const std::set<std::string>& tokens_due() const { return tokens_due_; }
   void MoveChangesTo(lockservice::detail::ScriptCommit& commit);
 
-  // ---- what only scripts do
+  // ---- for scripts
   // Whether Rewrite can change the lock. It does not ask whether the client is the holder.
   [[nodiscard]] bool CanRewrite(const std::string& name) const;
   void Rewrite(const lockservice::detail::NewNote& change);
@@ -71,6 +71,8 @@ class Rehearsal {
   LockOutcome Look(const LockRequest& request);
   LockOutcome Decide(const LockRequest& request);
   LockOutcome Replace(const LockRequest& request);
+  LockOutcome WriteNewValue(const LockRequest& request);
+  bool AdmitNewValue(const LockRequest& request, const LockOutcome& seen);
   void Apply(const OpenLease& open);
   std::size_t Apply(const FreeHeld& free);
   bool Apply(const KeepHeld& keep);

@@ -99,10 +99,10 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
 bool RequestRunner::NeedsRehearsal() {
   for (std::size_t place = 0; place < request_.names.size(); ++place) {
     const LeaseView& lock = outcome_.views[place];
-    if (ShowsCompanion(lock) || Overwrites(request_, lock, *caller_) ||
+    if (ShowsCompanion(lock) || WritesNewValue(request_, lock, *caller_) ||
         AwaitsToken(request_, lock, *caller_))
       return true;
-    if (request_.evidence == Evidence::kValue) continue;
+    if (request_.evidence != Evidence::kConnection) continue;
     ForgetUnlessLate(gateway_, *caller_, request_.names[place], lock, grants_);
     if (request_.frees() && lock.is_free) grants_.Remove(request_.names[place]);
   }

@@ -1,6 +1,7 @@
 #include "lockservice/doors/redis/locks/transaction.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -81,6 +82,7 @@ struct Transaction::Run {
   ReadResult read{};
   bool has_waited = false;  // for its turn, so `read` is too old to commit on
   std::string answers{};
+  Readings readings{};  // in these answers
   ScriptCommit commit{};
   std::size_t bytes_seen = 0;
 };
@@ -217,6 +219,7 @@ void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& re
   run->read = read;
   Rehearsal rehearsal(client_, read.log_time);
   run->commit = {};
+  run->readings.clear();
   run->bytes_seen = 0;
   bool is_answered = false;
   const auto look_at = [&](const std::string& name) {
@@ -252,7 +255,7 @@ void Transaction::Commit(const std::shared_ptr<Run>& run, paxos::Result<std::str
   if (!client_.Has(answers)) return;
   run->answers = *std::move(answers);
   const ScriptCommit& commit = run->commit;
-  if (commit.size() == 0) return client_.Out().Raw(run->answers);
+  if (commit.size() == 0) return Answer(*run);
   const bool has_scripts = client_.gateway().feed().level >= kForceLevel;  // [U1]
   if (!has_scripts && commit.size() > commit.together.steps.size())
     return client_.Refuse({paxos::ErrorCode::kUnavailable, std::string(kNotUpgraded)});
@@ -288,7 +291,7 @@ bool Transaction::TakeTurn(const std::shared_ptr<Run>& run) {
   return false;
 }
 
-paxos::Result<std::string> Transaction::Play(const Run& run, Rehearsal& rehearsal) {
+paxos::Result<std::string> Transaction::Play(Run& run, Rehearsal& rehearsal) {
   const Caller& caller = client_.steps.caller();
   std::string answers;
   RespWriter out(answers, client_.version);
@@ -304,6 +307,7 @@ paxos::Result<std::string> Transaction::Play(const Run& run, Rehearsal& rehearsa
     if (run.is_alone && request.takes() && !outcome->is_done)
       client_.gateway().CountBusy(caller.door);
     WriteOutcome(out, caller, request, *outcome);
+    std::ranges::move(ReadingsIn(request, *outcome, caller), std::back_inserter(run.readings));
   }
   return answers;
 }
@@ -333,7 +337,12 @@ void Transaction::OnActed(const std::shared_ptr<Run>& run, const OperationReply&
     for (const Claim& claim : open->take->claims)
       client_.grants.Add(claim.name, open->take->note, lease);
   }
-  client_.Out().Raw(run->answers);
+  Answer(*run);
+}
+
+void Transaction::Answer(const Run& run) {
+  for (const auto& [name, reading] : run.readings) client_.grants.NoteRead(name, reading);
+  client_.Out().Raw(run.answers);
 }
 
 }  // namespace lockservice::doors::redis

@@ -55,12 +55,13 @@ class Transaction {
   bool LookAt(const std::string& name, Run& run, Rehearsal& rehearsal);
   void Rehearse(const std::shared_ptr<Run>& run, const ReadResult& read);
   // Gives the answers to its requests.
-  paxos::Result<std::string> Play(const Run& run, Rehearsal& rehearsal);
+  paxos::Result<std::string> Play(Run& run, Rehearsal& rehearsal);
   void Commit(const std::shared_ptr<Run>& run, paxos::Result<std::string> answers);
   // False: it waits for other writers, and is then rehearsed again.
   bool TakeTurn(const std::shared_ptr<Run>& run);
   [[nodiscard]] paxos::Instant Now() const { return client_.commons.context.platform.Now(); }
   void OnActed(const std::shared_ptr<Run>& run, const OperationReply& reply);
+  void Answer(const Run& run);
   void Forget();
 
   Client& client_;

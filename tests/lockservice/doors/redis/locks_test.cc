@@ -59,11 +59,64 @@ TEST_F(RedisLocksTest, OnlyTheValueExtendsAndFrees) {
   EXPECT_TRUE(IsFree("k"));
 }
 
-TEST_F(RedisLocksTest, SetXxWithANewValueExtendsALockOfThisConnectionAndKeepsItsValue) {
+const std::vector<std::string> kWaysToWriteB{
+    "SET k b XX PX 9000",  "SET k b PX 9000", "SETEX k 9 b",
+    "SET k b XX KEEPTTL",  "SET k b KEEPTTL", "SET k b",
+    "SET k b XX GET EX 9", "GETSET k b",      "MULTI\r\nSET k b EX 9\r\nEXEC"};
+
+bool HasError(const std::string& answer) { return answer.find("-ERR") != std::string::npos; }
+
+TEST_F(RedisLocksTest, ANewValueIsStoredOnlyForAConnectionThatHasTakenOrReadTheLock) {
+  for (const std::string& way : kWaysToWriteB) {
+    for (FakeClient* writer : {&ann_, &bob_}) {
+      ann_.Ask("DEL k\r\nSET k a NX PX 1000");
+      const Token token = ViewOf("k").holder->token;
+      EXPECT_TRUE(HasError(bob_.Ask(way))) << way;
+      EXPECT_EQ(bob_.Ask("GET k\r\nPTTL k"), "$1\r\na\r\n:989\r\n") << way;
+      EXPECT_FALSE(HasError(writer->Ask(way))) << way;
+      EXPECT_EQ(ViewOf("k").holder->note, "b") << way;
+      EXPECT_EQ(ViewOf("k").holder->token, token) << way;
+    }
+  }
+}
+
+TEST_F(RedisLocksTest, ANewValueComesWithItsTtlAndGetsANewTokenFromFence) {
   ann_.Ask("SET k a NX PX 1000");
-  EXPECT_EQ(ann_.Ask("SET k new XX PX 9000"), kOk);
-  table_.Advance(seconds{8});
-  EXPECT_EQ(ann_.Ask("GET k"), "$1\r\na\r\n");
+  EXPECT_EQ(ann_.Ask("SET k b EX 100\r\nSET k c XX KEEPTTL\r\nTTL k"), "+OK\r\n+OK\r\n:98\r\n");
+  EXPECT_EQ(ann_.Ask("FENCE k a\r\nFENCE k c"), "$-1\r\n:2\r\n");
+  EXPECT_EQ(ann_.Ask("SET k d\r\nTTL k\r\nDELIFEQ k d"), "+OK\r\n:-1\r\n:1\r\n");
+}
+
+TEST_F(RedisLocksTest, AReadingCountsUntilAnotherConnectionChangesTheValue) {
+  ann_.Ask("SET k 0 NX EX 9");
+  bob_.Ask("MGET k l");
+  EXPECT_EQ(bob_.Ask("SET k 1 EX 9\r\nSET k 2 EX 9"), "+OK\r\n+OK\r\n");
+  EXPECT_EQ(ann_.Ask("SET k 3 EX 9"), kOk);
+  EXPECT_EQ(CodeOf(bob_.Ask("SET k 4 EX 9")), "-ERR");
+}
+
+TEST_F(RedisLocksTest, ANewValueDoesNotReachALockThatChangesHandsBeforeItsCommit) {
+  ann_.Ask("SET k a NX EX 9");
+  gateway_.before_call = [this] {
+    table_.Native(LeaseCall{{Door::kRedis}, FreeHeld{{"k"}}});
+    table_.Native(LeaseCall{{Door::kRedis}, OpenLease{seconds{9}, "", Take{.claims = {{"k"}}}}});
+  };
+  EXPECT_EQ(CodeOf(ann_.Ask("SET k b EX 9")), "-ERR");
+  EXPECT_EQ(ViewOf("k").holder->note, "");
+}
+
+TEST_F(RedisLocksTest, ABrokenLockGetsNoNewValue) {
+  ann_.Ask("SET k a NX EX 9");
+  table_.Native(Break{"k"});
+  for (const std::string& way : kWaysToWriteB) EXPECT_TRUE(HasError(ann_.Ask(way))) << way;
+  EXPECT_EQ(ViewOf("k").holder->note, "a");
+}
+
+TEST_F(RedisLocksTest, SetXxStoresItsValueInALockWithoutATtlAndInACompanion) {
+  ann_.Ask("SETNX k a");
+  ann_.AskWords({"EVAL", "redis.call('get', 'k') redis.call('setex', 'last', 99, 'a')", "0"});
+  EXPECT_EQ(bob_.Ask("SET k b XX EX 9\r\nSET last b XX EX 9\r\nMGET k last"),
+            "+OK\r\n+OK\r\n*2\r\n$1\r\nb\r\n$1\r\nb\r\n");
 }
 
 TEST_F(RedisLocksTest, ALateClientCannotTouchItsSuccessorsLock) {
@@ -177,7 +230,7 @@ TEST_F(RedisSuccessorTest, ARenewalAfterARefusalEndsTheDisputeForAllButTheLateCo
       bob_.Ask("SET k b IFEQ b PX 1000");
       EXPECT_NE(ann_.Ask(way).find("may be late"), std::string::npos) << way;
     }
-    EXPECT_EQ(FakeClient(commons_, table_).Ask(way).find("-ERR"), std::string::npos) << way;
+    EXPECT_FALSE(HasError(FakeClient(commons_, table_).Ask("GET k\r\n" + way))) << way;
     Advance(seconds{2});
     ann_.Ask("SET k a NX PX 1000");
     Advance(seconds{2});
@@ -189,7 +242,8 @@ TEST_F(RedisSuccessorTest, ARenewalAfterARefusalEndsTheDisputeForAllButTheLateCo
 }
 
 TEST_F(RedisLocksTest, AnEndThatTheHolderHasAskedForMakesNoLockDisputedAndNoConnectionLate) {
-  for (const char* shorten : {"PEXPIRE k 10", "SET k stamp XX PX 10", "SET k v IFEQ v PX 10"}) {
+  for (const char* shorten :
+       {"PEXPIRE k 10", "GET k\r\nSET k stamp XX PX 10", "SET k v IFEQ v PX 10"}) {
     for (int turn = 0; turn < 3; ++turn) {
       EXPECT_EQ((turn % 2 == 0 ? ann_ : bob_).Ask("SET k v NX EX 99"), kOk) << shorten;
       EXPECT_TRUE(ViewOf("k").lease.value_or(LeaseFacts{}).is_undisputed) << shorten;
@@ -256,8 +310,8 @@ TEST_F(RedisLocksTest, AGrantThatItsPoolHasFreedDoesNotMakeAConnectionLate) {
   bob_.Ask("SET k b NX PX 1000");
   EXPECT_EQ(CodeOf(ann_.Ask("DEL k")), "-ERR");
   table_.Advance(seconds{2});
-  ann_.Ask("SET k c NX PX 1000");
-  EXPECT_EQ(bob_.Ask("DEL k"), kOne);
+  bob_.Ask("SET k c NX PX 1000");
+  EXPECT_EQ(ann_.Ask("DEL k"), kOne);
 }
 
 TEST_F(RedisSuccessorTest, ALateClientIsRefusedAlsoIfTheOneBeforeItWasLate) {
@@ -269,14 +323,35 @@ TEST_F(RedisSuccessorTest, ALateClientIsRefusedAlsoIfTheOneBeforeItWasLate) {
   EXPECT_EQ(CodeOf(bob_.Ask("DEL k")), "-ERR");
 }
 
-TEST_F(RedisSuccessorTest, TwoConnectionsThatFreeEachOthersLocksAreNotRefusedForEver) {
-  std::string answer;
-  for (int round = 0; round < 3; ++round) {
-    Advance(std::chrono::hours{1});
-    ASSERT_EQ((round % 2 == 0 ? ann_ : bob_).Ask("SET k v NX PX 1000"), kOk);
-    answer = (round % 2 == 0 ? bob_ : ann_).Ask("DEL k");
+TEST_F(RedisSuccessorTest, WorkersThatRunLateInTurnNeverFreeTheNextOnesLock) {
+  for (const std::string& way : kWaysWithoutValue) {
+    for (int turn = 0; turn < 4; ++turn) {
+      ASSERT_EQ((turn % 2 == 0 ? bob_ : ann_).Ask("SET k v NX PX 1000"), kOk);
+      EXPECT_TRUE(HasError((turn % 2 == 0 ? ann_ : bob_).Ask(way))) << way << turn;
+      Advance(seconds{2});
+    }
   }
-  EXPECT_EQ(answer, kOne);
+}
+
+TEST_F(RedisSuccessorTest, ALateConnectionNeitherFreesNorRewritesAnUndisputedLock) {
+  bob_.Ask("SET k b NX EX 9\r\nDEL k\r\nSET k c NX EX 9");
+  ann_.Ask("GET k");
+  for (const std::string& way : kWaysToWriteB) EXPECT_TRUE(HasError(ann_.Ask(way))) << way;
+  for (const std::string& way : kWaysWithoutValue) EXPECT_TRUE(HasError(ann_.Ask(way))) << way;
+  EXPECT_EQ(bob_.Ask("GET k\r\nTTL k"), "$1\r\nc\r\n:8\r\n");
+}
+
+TEST_F(RedisLocksTest, AConnectionIsLateAlsoIfItsExpiryHasCausedNoDispute) {
+  for (const char* excuse : {"DEL k", "PEXPIRE k 10"}) {
+    bob_.Ask("DEL k\r\nSET k dies NX PX 10");
+    Advance(seconds{1});
+    ann_.Ask("SET k a NX EX 9");
+    (excuse[0] == 'D' ? bob_ : ann_).Ask(std::string(excuse) + "\r\n" + excuse);
+    Advance(seconds{10});
+    bob_.Ask("SET k b NX EX 9");
+    EXPECT_TRUE(ViewOf("k").lease->is_undisputed) << excuse;
+    EXPECT_EQ(CodeOf(ann_.Ask("DEL k")), "-ERR") << excuse;
+  }
 }
 
 TEST_F(RedisSuccessorTest, AClientIsStillKnownToBeLateAfterItHasTriedToExtendOrToFreeByValue) {
@@ -300,7 +375,18 @@ TEST_F(RedisSuccessorTest, ALateClientIsRefusedIfItHasExtendedItsLockSinceTheLas
 
 TEST_F(RedisSuccessorTest, ALockWithoutATtlCanBeFreedByAnyConnection) {
   bob_.Ask("SETNX k b");
+  EXPECT_EQ(FakeClient(commons_, table_).Ask("DEL k"), kOne);
+}
+
+TEST_F(RedisSuccessorTest, ALockWithoutATtlRefusesALateConnectionOnlyOnce) {
+  bob_.Ask("SETNX k b");
+  EXPECT_EQ(CodeOf(ann_.Ask("DEL k")), "-ERR");
   EXPECT_EQ(ann_.Ask("DEL k"), kOne);
+}
+
+TEST_F(RedisSuccessorTest, ALateConnectionMayTakeOverALockWithoutATtl) {
+  bob_.Ask("SETNX k b");
+  EXPECT_EQ(ann_.Ask("GETSET k c"), "$1\r\nb\r\n");
 }
 
 TEST_F(RedisSuccessorTest, AnyConnectionGivesAFirstOrALongerTtlButNoShorterOne) {
@@ -538,9 +624,10 @@ TEST_F(RedisLocksTest, ADelayedReleaseCannotFreeALaterGrantWithTheSameValue) {
   EXPECT_FALSE(IsFree("k"));
 }
 
-TEST_F(RedisLocksTest, ANewTimeStampExtendsAnUndisputedLockFromAnyConnection) {
+TEST_F(RedisLocksTest, ANewTimeStampExtendsALockFromAnyConnectionIfTheOperatorSaysSo) {
+  commons_.options.del_rule = DelRule::kAny;
   ann_.Ask("SET k 10:00 NX PX 1000");
-  EXPECT_EQ(bob_.Ask("SET k 10:01 XX PX 9000"), kOk);
+  EXPECT_EQ(bob_.Ask("SET k 10:01 XX PX 9000\r\nGET k"), "+OK\r\n$5\r\n10:01\r\n");
   table_.Advance(seconds{8});
   EXPECT_FALSE(IsFree("k"));
 }

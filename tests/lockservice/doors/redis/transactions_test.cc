@@ -90,7 +90,7 @@ TEST_F(RedisMultiTest, APlainSetTakesAWatchedKeyOnlyIfThatIsFree) {
 TEST_F(RedisMultiTest, CommandsShowTheValueBeforeTheirEffect) {
   EXPECT_EQ(ann_.Ask("SET k v NX GET EX 1"), "$-1\r\n");
   EXPECT_EQ(bob_.Ask("SET k w NX GET EX 1"), "$1\r\nv\r\n");
-  EXPECT_EQ(CodeOf(bob_.Ask("SET k w XX GET EX 1")), "-ERR");
+  EXPECT_EQ(CodeOf(FakeClient(commons_, table_).Ask("SET k w XX GET EX 1")), "-ERR");
   EXPECT_EQ(ann_.Ask("GETEX k EX 9\r\nTTL k\r\nGETDEL k\r\nGETDEL k"),
             "$1\r\nv\r\n:8\r\n$1\r\nv\r\n$-1\r\n");
 }
@@ -122,7 +122,7 @@ TEST_F(RedisMultiTest, APlainSetReplacesItsUsersLockWithoutATtlAsGetSetDoes) {
   EXPECT_EQ(Exec(ann_, "SET k 3000 KEEPTTL\r\nGET k"), "*2\r\n+OK\r\n$4\r\n3000\r\n");
   EXPECT_EQ(CodeOf(bob_.Ask("AUTH of-bob\r\nSET k 4000").substr(5)), "-ERR");
   EXPECT_EQ(ann_.Ask("SETEX k 9 5000\r\nTTL k"), "+OK\r\n:8\r\n");
-  EXPECT_EQ(CodeOf(ann_.Ask("SET k 6000")), "-ERR");
+  EXPECT_EQ(CodeOf(FakeClient(commons_, table_).Ask("SET k 6000")), "-ERR");
   ann_.Ask("SETNX awaited 1000");
   table_.Native(Acquire{"awaited"});
   EXPECT_EQ(CodeOf(ann_.Ask("SET awaited 2000")), "-ERR");
