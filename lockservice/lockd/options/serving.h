@@ -103,8 +103,9 @@ inline void AddServing(CLI::App& run, ServeFlags& flags) {
          "--redis-del", flags.redis_del,
          "Which of a user's locks DEL and EXPIRE act on. own: those taken on the same "
          "connection. user: all, but a lock with a TTL that follows an expired one is freed "
-         "or shortened only on its own connection. any: all, so a client that is late "
-         "frees its successor's lock")
+         "or shortened only on its own connection, and a connection whose lock has expired frees "
+         "no later one. any: all, also for SET XX, so a client that is late frees its "
+         "successor's lock")
       ->check(CLI::IsMember({"own", "user", "any"}))
       ->needs("--redis")
       ->capture_default_str();
