@@ -153,6 +153,8 @@ struct Restoration {
   // Fences and command indexes go on from a million times this. 0: the time of day, in seconds
   // since 1970. It must be above that of each earlier restore of the group.
   std::uint64_t epoch = 0;
+  // Otherwise a group is refused with kConflict if a replica is left that may have later calls.
+  bool accepts_loss = false;
 };
 
 // Operates running hosts (host.h) and services from outside, without their state machine.

@@ -50,6 +50,7 @@ constexpr CommandHelp kRestoreHelp = {
         R"(Founds each lost group of the backup anew, on hosts that run, new or old. Groups that are not
 lost stay as they are: to take one back to its backup, delete it first. Clients need no change,
 but their sessions end. What is left of the old groups is set aside, also on hosts that come back.
+A group is refused if a replica is left that is newer than its backup.
 The old groups must be stopped, so each host must answer or be named with --gone.)",
     .examples = R"(quoratectl restore backups/monday
 quoratectl restore backups/monday shard-7
@@ -145,6 +146,8 @@ void AddRestoreCommand(AdminCommands& commands, Words& words) {
               CountInto(*replicas, kVotersMax));
   options.AddFlag("--copy", "Make a copy on other hosts, and leave the backup's fleet alone",
                   [wish] { wish->is_copy = true; });
+  options.AddFlag("--lose-calls", "Go on although a replica is left that is newer than the backup",
+                  [wish] { wish->accepts_loss = true; });
   options.Add("--epoch", "Fences go on from a million times this (default: seconds since 1970)",
               EpochInto(wish->epoch));
 }

@@ -224,8 +224,10 @@ class Fleet final : public Hosts {
     };
     const auto restore = [this, group](AdminClient& admin) {
       const ServerSet victims = world_.groups[group].homes;
-      service::Restoration wish{
-          .path = kBackupsFolder, .hosts = NamesOf(~victims), .gone = NamesOf(victims)};
+      service::Restoration wish{.path = kBackupsFolder,
+                                .hosts = NamesOf(~victims),
+                                .gone = NamesOf(victims),
+                                .accepts_loss = true};
       for (std::size_t i = 0; i < groups(); ++i)
         if (IsLostWith(i, victims)) wish.groups.push_back(NameOf(i));
       for (std::size_t i = 0; i < kHostsOfAFleet; ++i)

@@ -64,6 +64,25 @@ Status CheckNoneStarts(const Survey& survey, const std::string& name) {
   return Status::Ok();
 }
 
+// Commands of sessions count too, so a replica that is ahead need not have later calls.
+Status CheckNoneIsNewer(const std::string& name, const LivingInstance& instance,
+                        const BackupToRestore& backup) {
+  const bool is_another = backup.instance && !MayBeSame(instance.key, *backup.instance);
+  for (const HostInfo* host : instance.hosts) {
+    const std::optional<NodeStatus>& status = host->ReplicaOf(name)->status;
+    if (!is_another && status && status->applied_index <= backup.last_index) continue;
+    const std::string has = is_another || !status
+                                ? " may have calls that the backup lacks"
+                                : " has applied command " + ShortText(status->applied_index) +
+                                      ", and the backup ends at " + ShortText(backup.last_index);
+    return {ErrorCode::kConflict,
+            name + " is not restored, since its replica on host " + host->self.name + has +
+                ". To keep those calls, Salvage that directory, and restore the salvaged file. To "
+                "give them up, add --lose-calls"};
+  }
+  return Status::Ok();
+}
+
 class RestorePlanner {
  public:
   RestorePlanner(const Survey& survey, const Restoration& wish, Placer placer)
@@ -106,6 +125,12 @@ class RestorePlanner {
     return Status::Ok();
   }
 
+  [[nodiscard]] bool IsInterruptedRestore(const std::string& name, const LivingInstance& instance,
+                                          const BackupToRestore& backup) const {
+    return !instance.hosts.empty() && IsMadeOf(survey_, name, instance, backup) &&
+           !IsFounded(survey_.groups.at(name).members);
+  }
+
   // A restore that was interrupted keeps its founders.
   bool GoOnWith(const std::string& name, const Origin& origin) {
     if (IsFounded(survey_.groups.at(name).members)) return false;
@@ -120,6 +145,10 @@ class RestorePlanner {
                  const BackupToRestore& backup) {
     if (Status starts = CheckNoneStarts(survey_, name); !starts.ok()) return starts;
     if (Status can = CheckCanEnd(survey_, name); !can.ok()) return can;
+    for (const LivingInstance& each : living) {
+      if (wish_.accepts_loss || IsInterruptedRestore(name, each, backup)) continue;
+      if (Status kept = CheckNoneIsNewer(name, each, backup); !kept.ok()) return kept;
+    }
     const Result<std::uint64_t> epoch = EpochFor(name, backup);
     if (!epoch) return epoch.error();
     const std::size_t before = backup.homes.empty() ? Placement{}.replicas : backup.homes.size();

@@ -221,7 +221,23 @@ TEST_F(RestoreTest, ACopyLeavesTheFleetOfItsBackupAlone) {
   EXPECT_EQ(CountAt("abcd", "one"), "3");
 }
 
+TEST_F(RestoreTest, AReplicaThatIsNewerThanTheBackupIsGivenUpOnlyOnRequest) {
+  Create({"one"}, "abc");
+  BackUp();
+  EXPECT_EQ(Count("one"), "1");
+  const CommandIndex saved = CheckBackup(Backups() + "/one.backup")->last_index;
+  ASSERT_TRUE(
+      Eventually([&] { return HostOf('a').ServiceOf("one")->status().applied_index > saved; }));
+  Lose("bc");
+  ASSERT_TRUE(Becomes('a', "one", ServerState::kWaiting));
+  EXPECT_TRUE(Says(MessageOf(Admin()->Restore({Backups()})), "on host a has applied command"));
+  EXPECT_FALSE(Has("host-a/removed"));
+  EXPECT_EQ(MessageOf(Admin()->Restore({.path = Backups(), .accepts_loss = true})), "no error");
+  EXPECT_EQ(Count("one"), "1");
+}
+
 TEST_F(RestoreTest, AMinorityIsSetAsideAndAMajorityIsNeverReplaced) {
+  const Restoration wish{.path = Backups(), .accepts_loss = true};
   Create({"one"}, "abc");
   BackUp();
   for (const char host : {'b', 'c'}) StopHost(host);
@@ -231,10 +247,10 @@ TEST_F(RestoreTest, AMinorityIsSetAsideAndAMajorityIsNeverReplaced) {
                            [&](auto& admin) { return admin.Restore({Backups()}); }));
   Lose("bc");
   ASSERT_TRUE(Becomes('a', "one", ServerState::kWaiting));
-  EXPECT_TRUE(Says(MessageOf(Admin()->Restore({Backups()})), "out of tallies"));
+  EXPECT_TRUE(Says(MessageOf(Admin()->Restore(wish)), "out of tallies"));
   EXPECT_FALSE(Has("host-a/removed"));
   factory_throws_ = false;
-  EXPECT_EQ(MessageOf(Admin()->Restore({Backups()})), "no error");
+  EXPECT_EQ(MessageOf(Admin()->Restore(wish)), "no error");
   EXPECT_TRUE(Has("host-a/removed/one/1/identity"));
   EXPECT_TRUE(fs::is_empty(DataOf('a') + "/incoming"));
   EXPECT_EQ(MembersOf("one"), "abc");
