@@ -33,11 +33,12 @@ constexpr CommandHelp kSnapshotHelp = {
     .usage = "save|show FILE",
     .text =
         R"(save copies the state of a running cluster into FILE. It includes everything that was acknowledged
-before. One server saves its state for this, and serves on meanwhile. If FILE is an older backup,
-it is replaced once the new one is whole. `lockd restore` brings back the durable locks and the
-values of FILE, and checks that a new cluster's tokens go on above the old ones. Sessions are not
-brought back, nor the locks and values that end with them. FILE may be a pipe, and - is standard
-output; after a failure, what has gone there is no backup, so check the exit code.
+before. One server saves its state for this, and serves on meanwhile. An older backup in FILE is
+replaced once the new one is whole, but one of another cluster is kept as FILE+backup-...
+`lockd restore` brings back the durable locks and the values of FILE, and checks that a new
+cluster's tokens go on above the old ones. Sessions are not brought back, nor the locks and values
+that end with them. FILE may be a pipe, and - is standard output; after a failure, what has gone
+there is no backup, so check the exit code.
 show says what is in FILE, and whether it is whole. It needs no server.)",
     .examples = R"(lockctl snapshot save /backup/locks-$(date +%F)
 set -o pipefail; lockctl snapshot save - | gzip >locks.gz

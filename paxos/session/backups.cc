@@ -21,11 +21,12 @@ constexpr Duration kUpgradeTime = std::chrono::seconds{5};
 // [U1] See backups.h.
 SnapshotInfo WithoutMembers(SnapshotInfo snapshot) {
   std::uint32_t& core = snapshot.position.levels.core;
-  core = std::min(core, kSnapshotLevel);
+  const bool names_instance = core >= kTermsLevel;
+  core = std::min(core, names_instance ? kInstanceLevel : kSnapshotLevel);
   snapshot.members = {};
   snapshot.position.digest = 0;
   snapshot.position.kept_from = {};
-  snapshot.position.instance = {};  // [N3] a restored cluster draws its own
+  if (!names_instance) snapshot.position.instance = {};
   return snapshot;
 }
 

@@ -1,6 +1,7 @@
 #include "net/service/admin/download.h"
 
 #include <chrono>
+#include <filesystem>
 #include <thread>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "net/service/shortage.h"
 #include "paxos/session/backups.h"
 #include "paxos/snapshots/parts_ahead.h"
+#include "quorate/admin.h"
 #include "storage/files/file_system.h"
 #include "storage/snapshots/snapshot_file.h"
 
@@ -91,7 +93,22 @@ Result<SnapshotInfo> DownloadFromAny(const BackupSource& source, const BackupTar
   return StatusOfShortage("ask the cluster", error);
 }
 
-Status PutInPlace(storage::FileSystem& files, const std::string& from, const std::string& to) {
+// [N3] Without an instance id, nothing shows that the old file is of this cluster.
+bool Supersedes(const SnapshotInfo& fresh, const SnapshotInfo& old) {
+  const InstanceId id = old.position.instance.id;
+  if (id == InstanceId{}) return fresh == old;
+  return id == fresh.position.instance.id && old.position.last_index <= fresh.position.last_index;
+}
+
+Status PutInPlace(const std::string& from, const SnapshotInfo& fresh, const std::string& to,
+                  const BackupSource& source) {
+  if (const auto old = storage::SnapshotReader::Open(to);
+      old && !Supersedes(fresh, old->snapshot())) {
+    const Result<std::string> kept = KeepBackup(to, old->snapshot());
+    if (!kept) return kept.error();
+    source.say("the earlier backup is kept as " + *kept + ", since it may be of another cluster");
+  }
+  storage::FileSystem& files = storage::FileSystem::Posix();
   if (Status s = files.Rename(from, to); !s.ok()) return s;
   return files.SyncDirectory(storage::DirectoryOf(to));
 }
@@ -111,6 +128,17 @@ Result<SnapshotInfo> DownloadBackup(const BackupSource& source, const BackupTarg
   return snapshot;
 }
 
+// Not each file system has hard links.
+Result<std::string> KeepBackup(const std::string& path, const SnapshotInfo& snapshot) {
+  const std::string kept = path + BackupInfoOf(snapshot).tag;
+  std::error_code error;
+  std::filesystem::create_hard_link(path, kept, error);
+  if (error && !storage::Exists(kept).value_or(false)) {
+    if (Status moved = storage::FileSystem::Posix().Rename(path, kept); !moved.ok()) return moved;
+  }
+  return kept;
+}
+
 Result<SnapshotInfo> SaveBackup(const BackupSource& source, const std::string& path) {
   storage::FileSystem& files = storage::FileSystem::Posix();
   const std::string unfinished = path + ".part";
@@ -118,7 +146,7 @@ Result<SnapshotInfo> SaveBackup(const BackupSource& source, const std::string& p
   if (Status taken = claim.Take(unfinished, source.say); !taken.ok()) return taken;
   auto snapshot = DownloadBackup(source, {files, unfinished, [] { return true; }});
   const Status placed =
-      snapshot.has_value() ? PutInPlace(files, unfinished, path) : snapshot.error();
+      snapshot.has_value() ? PutInPlace(unfinished, *snapshot, path, source) : snapshot.error();
   if (placed.ok()) return snapshot;
   static_cast<void>(files.Remove(unfinished));
   return placed;

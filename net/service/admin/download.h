@@ -45,7 +45,10 @@ struct BackupTarget {
 
 // Errors say what each server answered. kNotPermitted: none gave the state, and one has refused.
 Result<SnapshotInfo> DownloadBackup(const BackupSource& source, const BackupTarget& target);
-// The same into a file that is new, whole and durable. After an error, `path` is as it was.
+// The same into a file that is new, whole and durable. After an error, `path` is as it was. A
+// backup of another cluster that was at `path` is kept.
 Result<SnapshotInfo> SaveBackup(const BackupSource& source, const std::string& path);
+// Gives the backup at `path` a second name, before a new one takes its first. Returns that name.
+Result<std::string> KeepBackup(const std::string& path, const SnapshotInfo& snapshot);
 
 }  // namespace paxos::service::detail

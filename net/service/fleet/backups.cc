@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <mutex>
 
+#include "net/service/admin/download.h"
 #include "net/service/admin/file_claim.h"
 #include "net/service/client/inquiries.h"
 #include "net/service/fleet/backup_list.h"
@@ -28,18 +29,16 @@ Status CheckNoneIsMissed(const Survey& survey, const Log& log) {
 
 // What is known of the file that a new backup is about to replace.
 enum class Earlier : std::uint8_t {
-  kNothing,
+  kNothing,  // also at lone services, which have no list. Backup then goes by the file itself
   kSameInstance,
-  kOfLoneServices,  // which have no list
-  kNotListed,       // release 0.5 has written it, or Salvage
-  kEndedInstance,   // which was replaced or deleted, or has another name
+  kNotListed,      // release 0.5 has written it, or Salvage
+  kEndedInstance,  // which was replaced or deleted, or has another name
   kOtherInstance,
 };
 
 Earlier WhatIsIn(const BackupPlace& place, const BackupList& list, const Survey& survey,
                  const std::string& group, bool has_list) {
-  if (!storage::Exists(place.FileOf(group)).value_or(true)) return Earlier::kNothing;
-  if (!has_list) return Earlier::kOfLoneServices;
+  if (!has_list || !storage::Exists(place.FileOf(group)).value_or(true)) return Earlier::kNothing;
   const auto listed = list.groups.find(group);
   if (listed == list.groups.end())
     return place.is_folder || list.groups.empty() ? Earlier::kNotListed : Earlier::kEndedInstance;
@@ -57,7 +56,6 @@ Status RefuseToReplace(const std::string& file, const std::string& why) {
                                     ". Restore it, move it away, or back up to another place"};
 }
 
-// The old file has a second name before the new one takes its first.
 Status Replace(const std::string& file, const std::string& fresh, const BackupInfo& info,
                Earlier earlier, const Log& log) {
   storage::FileSystem& files = storage::FileSystem::Posix();
@@ -65,20 +63,13 @@ Status Replace(const std::string& file, const std::string& fresh, const BackupIn
   if (!old && old.error().code() != ErrorCode::kDamaged)
     return RefuseToReplace(file, "it cannot be read: " + old.error().message());
   const BackupInfo before = old ? BackupInfoOf(old->snapshot()) : BackupInfo{};
-  const bool is_ahead = before.last_index > info.last_index;
-  if (is_ahead && earlier != Earlier::kEndedInstance && earlier != Earlier::kOfLoneServices)
+  if (before.last_index > info.last_index && earlier != Earlier::kEndedInstance)
     return RefuseToReplace(file, "it has more commands than the group, and so is of another one");
-  const bool may_be_another =
-      earlier == Earlier::kOfLoneServices ? is_ahead : earlier != Earlier::kSameInstance;
-  if (old && may_be_another && before.tag != info.tag) {
-    const std::string kept = file + before.tag;
-    std::error_code error;
-    std::filesystem::create_hard_link(file, kept, error);
-    if (error && !storage::Exists(kept).value_or(false)) {
-      if (Status moved = files.Rename(file, kept); !moved.ok()) return moved;
-    }
+  if (old && earlier != Earlier::kSameInstance && before.tag != info.tag) {
+    const Result<std::string> kept = KeepBackup(file, old->snapshot());
+    if (!kept) return kept.error();
     log(Severity::kInfo,
-        "the earlier backup is kept as " + kept + ", since " +
+        "the earlier backup is kept as " + *kept + ", since " +
             (earlier == Earlier::kNotListed ? "no list says which instance it is of"
                                             : "it is of an earlier instance"));
   }
@@ -106,7 +97,7 @@ Result<BackupInfo> BackUpInto(const std::string& file, const ClientOptions& opti
     return taken;
   const Result<BackupInfo> info = Backup(options, fresh);
   Status placed = info ? Status::Ok() : info.error();
-  if (placed.ok() && earlier != Earlier::kOfLoneServices) placed = CheckIsStill(surveyed, options);
+  if (placed.ok()) placed = CheckIsStill(surveyed, options);
   if (placed.ok()) placed = Replace(file, fresh, *info, earlier, log);
   for (const std::string& left : {fresh, lock})
     static_cast<void>(storage::FileSystem::Posix().Remove(left));

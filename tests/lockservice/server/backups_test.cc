@@ -48,7 +48,8 @@ TEST_F(BackupsTest, U1_ABackupSaysNothingOfTheMembers) {
   Pass(seconds{1});
   const paxos::SnapshotInfo offered = AskFor(kAnn, {}).at(0).second.snapshot;
   ASSERT_FALSE(server->node().replica().compaction().newest().members.configurations.empty());
-  EXPECT_EQ(offered.position.levels.core, paxos::kSnapshotLevel);
+  EXPECT_EQ(offered.position.levels.core, paxos::kInstanceLevel);
+  EXPECT_EQ(offered.position.instance.id, server->node().replica().instance());
   EXPECT_TRUE(offered.members == paxos::SavedMembers{});
   const BackupPart part = AskFor(kAnn, {offered, 0}).at(0).second;
   EXPECT_TRUE(part.snapshot == offered && Describe(offered, part.bytes) == offered);

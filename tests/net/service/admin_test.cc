@@ -67,6 +67,20 @@ class ServiceAdminTest : public ServiceCluster {
   std::string tag_;
 };
 
+TEST_F(ServiceAdminTest, TheBackupOfALostClusterOutlastsThoseOfANewOne) {
+  BackUpAndLose("a");
+  Found("a");
+  for (int i = 0; i < 5; ++i) {
+    ASSERT_TRUE(services_['a']->Call("add").get());
+    if (i >= 3) {
+      ASSERT_TRUE(BackUp());
+    }
+  }
+  EXPECT_NE(CheckBackup(file_)->tag, tag_);
+  EXPECT_EQ(CheckBackup(file_ + tag_)->tag, tag_);
+  EXPECT_EQ(storage::ListDirectory(folder_ / "")->size(), 3U);  // with the server's directory
+}
+
 TEST_F(ServiceAdminTest, ARestoredClusterGoesOnAndItsServersCanBeReplaced) {
   BackUpAndLose("abc");
   EXPECT_EQ(CheckBackup(file_)->tag, tag_);
