@@ -4,6 +4,8 @@
 //        |                        |
 //        | signal: leave the      | a break, its max-hold, or no server confirmed the session:
 //        v queue, 128 + signal    v TERM, then KILL before valid_until; 75
+//
+// If this process is stopped or hangs, the keeper sends TERM and KILL in its place.
 #include <algorithm>
 #include <csignal>
 #include <filesystem>
@@ -46,6 +48,13 @@ bool HoldsNothing(const std::optional<CallResult>& result) {
   return session != nullptr && session->alive && session->holds.empty();
 }
 
+// While the lock is valid until `valid_until`. The keeper's TERM is a little late, so that it is
+// lockctl that decides whenever it runs: an answer that it has not read yet may save CMD.
+EndTimes::Times KeeperTimes(paxos::Duration grace, Instant valid_until) {
+  return {.term_at = Ending(grace).TermAt(valid_until) + std::min(kKillMargin, grace / 2),
+          .kill_at = valid_until - kKillMargin};
+}
+
 // Ends CMD in time when the session is not confirmed or has ended, when the lock is broken, and at
 // its max-hold. Validity only grows, so it looks at the end of each turn whether the time to begin
 // has come.
@@ -56,25 +65,38 @@ class Watchdog final : public paxos::net::TurnHandler {
         child_(child),
         session_(*cluster.client().session()),
         breaks_(cluster, NamesOf(flags.acquire)),
-        ending_(*flags.kill_grace) {
+        grace_(*flags.kill_grace),
+        ending_(grace_) {
     const auto max_hold = flags.acquire.terms.max_hold;
     if (max_hold.count() > 0) overdue_at_ = granted_at + max_hold;
     cluster_.runtime().AddTurnHandler(*this);
   }
   ~Watchdog() override { cluster_.runtime().RemoveTurnHandler(*this); }
 
-  [[nodiscard]] const Ending& ending() const { return ending_; }
-  [[nodiscard]] const std::optional<Breakage>& breakage() const { return breaks_.found(); }
-  // It has ended CMD because of the max-hold.
-  [[nodiscard]] bool is_overdue() const { return is_overdue_; }
+  // Once CMD has ended, which the keeper may have seen to since the last turn.
+  Supervised Finish() {
+    const Instant now = Now();
+    if (!ending_.HasBegun() && child_.end_times().HasEndingBegun()) Terminate(now);
+    return {.ending = ending_,
+            .breakage = breaks_.found(),
+            .is_overdue = is_overdue_,
+            .has_stalled = has_stalled_,
+            .ended_at = child_.end_times().ended_at().value_or(now)};
+  }
 
   void OnResume(Instant /*now*/) override { ending_.OnResume(); }
 
   Instant OnTurn(Instant now) override {
     if (!ending_.HasBegun()) {
+      // CMD may have ended in time while this process was stopped.
+      const std::optional<Instant> ended_at = child_.end_times().ended_at();
+      if (ended_at && *ended_at < cluster_.client().valid_until()) return paxos::kNever;
       const Instant look_at = FollowMaxHold(now);
       const Instant begin = BeginAt();
-      if (now < begin) return std::min(begin, look_at);
+      if (now < begin) {
+        child_.end_times().Set(KeeperTimes(grace_, cluster_.client().valid_until()));
+        return std::min(begin, look_at);
+      }
       Terminate(now);
     }
     const Instant kill_at = std::max(ending_.kill_at(), kill_again_at_);
@@ -104,14 +126,21 @@ class Watchdog final : public paxos::net::TurnHandler {
   [[nodiscard]] Instant BeginAt() {
     const Client& client = cluster_.client();
     const bool is_lost = client.state(Now()) == SessionState::kLost;
-    if (is_lost || is_overdue_ || breaks_.found()) return Instant::min();
+    if (is_lost || is_overdue_ || breaks_.found() || child_.end_times().HasEndingBegun())
+      return Instant::min();
     return ending_.TermAt(client.valid_until());
   }
 
   void Terminate(Instant now) {
     ending_.Begin(now, cluster_.client().valid_until());
-    child_.Signal(SIGTERM,
-                  "the lock is being lost, and CMD runs as another user: lockctl may not end it");
+    EndTimes& times = child_.end_times();
+    if (times.BeginEnding()) {
+      times.Set({.term_at = now, .kill_at = ending_.kill_at()});
+      child_.Signal(SIGTERM,
+                    "the lock is being lost, and CMD runs as another user: lockctl may not end it");
+    } else {
+      has_stalled_ = now >= times.Get().term_at + kKillMargin;
+    }
     child_.Signal(SIGCONT);
   }
 
@@ -119,10 +148,12 @@ class Watchdog final : public paxos::net::TurnHandler {
   Child& child_;
   paxos::SessionId session_;
   BreakWatch breaks_;  // it has its part of each turn before this
+  paxos::Duration grace_;
   Ending ending_;
   Instant overdue_at_ = paxos::kNever;
   std::optional<CallId> overdue_call_;
-  bool is_overdue_ = false;
+  bool is_overdue_ = false;  // it has ended CMD because of the max-hold
+  bool has_stalled_ = false;
   Instant kill_again_at_ = Instant::min();
   paxos::Duration kill_again_after_ = kKillAgainFirst;
 };
@@ -213,12 +244,6 @@ Breakage BreakOverdue(Cluster& cluster, const std::string& name, Token token) {
   return {name, kMaxHoldReason};
 }
 
-struct Supervised {
-  Ending ending;
-  std::optional<Breakage> breakage{};
-  bool is_overdue = false;
-};
-
 // Until all of CMD has ended.
 Supervised Supervise(Cluster& cluster, const RunFlags& flags, SignalDesk& desk, Child& child,
                      Instant granted_at) {
@@ -226,14 +251,14 @@ Supervised Supervise(Cluster& cluster, const RunFlags& flags, SignalDesk& desk, 
   desk.ForwardTo(&child);
   cluster.runtime().RunUntil([&] { return child.HasEnded(); }, kForEver);
   desk.ForwardTo(nullptr);
-  return {watchdog.ending(), watchdog.breakage(), watchdog.is_overdue()};
+  return watchdog.Finish();
 }
 
-// lockctl has sent TERM, and CMD has ended with `status`.
+// lockctl or its keeper has sent TERM, and CMD has ended with `status`.
 int ReportLoss(Cluster& cluster, const RunFlags& flags, const Supervised& run, Instant granted_at,
                int status) {
   const paxos::SessionId session = *cluster.client().session();
-  const int exit_code = ExplainLoss(cluster, flags, run.ending, run.breakage);
+  const int exit_code = ExplainLoss(cluster, flags, run);
   if (status != 128 + SIGTERM && status != 128 + SIGKILL)
     Say(flags.command.front() + " got TERM, but ended by itself with " + std::to_string(status));
   if (!flags.acquire.is_durable || run.breakage) return exit_code;
@@ -244,10 +269,15 @@ int ReportLoss(Cluster& cluster, const RunFlags& flags, const Supervised& run, I
 
 int RunHolding(Cluster& cluster, const RunFlags& flags, SignalDesk& desk, Child& child,
                const Taken& taken, Instant granted_at) {
+  child.end_times().Set(KeeperTimes(*flags.kill_grace, cluster.client().valid_until()));
   const Status started = child.Start(ChildEnvironment(cluster, flags.acquire, taken));
   if (!started.ok()) {
     AbandonGrant(cluster, flags.acquire, taken);
-    return Fail(ExitCode::kSystem, started.message());
+    if (started.code() != paxos::ErrorCode::kTimeout)
+      return Fail(ExitCode::kSystem, started.message());
+    return Fail(ExitCode::kTryLater, "lost " + Printable(flags.acquire.name) + ": " +
+                                         started.message() + "; " + flags.command.front() +
+                                         " was not started");
   }
   Supervised run = Supervise(cluster, flags, desk, child, granted_at);
   if (run.is_overdue && !run.breakage)

@@ -15,7 +15,8 @@ constexpr CommandHelp kRunHelp = {
     .text =
         R"(Runs CMD while it holds the lock, and ends it before the lock can be somebody else's. The lock is
 held until CMD and all that it leaves behind have ended, but for daemons; Ctrl-Z does not stop them.
-If lockctl is killed, all of it is killed too. A `lockctl break` or --max-hold ends it with 75.
+If lockctl is killed, all of it is killed too; if lockctl is stopped, all of it is ended in time.
+A `lockctl break` or --max-hold ends it with 75.
 If CMD needs another user, say `sudo lockctl run`: lockctl could not end `sudo CMD` in time.
 CMD finds LOCK_NAME, LOCK_TOKEN, LOCK_SESSION, LOCK_ENDPOINTS and LOCK_VALID_UNTIL_MS in its
 environment, and LOCK_MODE, LOCK_MODE_TOKEN, LOCK_PLACES and LOCK_ALSO for `lockctl guard`.

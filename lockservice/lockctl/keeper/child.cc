@@ -40,7 +40,7 @@ Child::Child(const std::vector<std::string>& command)
   keeper_pid_ = fork();
   if (keeper_pid_ == 0) {
     close(ends[0]);
-    KeepCommand(ends[1], command);
+    KeepCommand(ends[1], end_times_, command);
   }
   keeper_ = ends[0];
   close(ends[1]);
@@ -68,6 +68,7 @@ Status Child::Start(const Environment& extra) {
   std::optional<int> reply;
   if (sent < 0) reply = -errno;
   while (!reply) reply = AwaitReply();  // it would start the command later otherwise
+  if (*reply == -ETIME) return {ErrorCode::kTimeout, "lockctl was stopped or hung for too long"};
   if (*reply < 0)
     return {ErrorCode::kIo, std::string("start a process: ") + std::strerror(-*reply)};
   command_ = *reply;

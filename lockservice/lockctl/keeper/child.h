@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "lockservice/lockctl/keeper/end_times.h"
 #include "lockservice/lockctl/keeper/family.h"
 #include "lockservice/lockctl/keeper/terminal.h"
 #include "quorate/result.h"
@@ -34,7 +35,10 @@ class Child {
   // that cannot be executed ends with 127 or 126, as a shell's would. It gets the terminal, if this
   // process has it, as soon as it wants to read from it: until then Ctrl-C is this process's, and
   // the script's that called it. Ctrl-Z does not stop it: a lock is nothing to sleep on.
+  // Set end_times() first. kTimeout: the time for KILL has come, so nothing was started.
   paxos::Status Start(const Environment& extra);
+
+  [[nodiscard]] EndTimes& end_times() { return end_times_; }
 
   // Signals all of it, as long as anything is left. Does not wait for the keeper, whose search for
   // the processes may outlast the lock. SIGKILL overtakes the signals before it. HasEnded says
@@ -56,6 +60,7 @@ class Child {
 
   Family rest_;  // what is left if the keeper is killed
   Terminal terminal_;
+  EndTimes end_times_;
   int keeper_ = -1;
   pid_t keeper_pid_ = 0;  // 0: it has ended
   pid_t command_ = 0;     // and its process group

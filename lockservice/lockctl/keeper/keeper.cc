@@ -4,6 +4,7 @@
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
+#include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -19,6 +20,7 @@
 #include "lockservice/lockctl/keeper/family.h"
 #include "lockservice/lockctl/keeper/terminal.h"
 #include "lockservice/lockctl/keeper/title.h"
+#include "net/clock.h"
 
 namespace lockservice {
 namespace {
@@ -52,7 +54,7 @@ void ForgetSignals() {
 
 class Keeper {
  public:
-  explicit Keeper(int lockctl) : lockctl_(lockctl) {}
+  Keeper(int lockctl, EndTimes& times) : lockctl_(lockctl), times_(times) {}
 
   // CMD's exit status.
   int Run(std::vector<std::string> command) {
@@ -61,6 +63,7 @@ class Keeper {
     if (!Start(std::move(command))) return 0;
     KeepNoFiles();
     while (!HasEnded()) Wait();
+    times_.NoteEnd();
     terminal_.TakeBackFrom(command_, *status_);
     return *status_;
   }
@@ -69,10 +72,14 @@ class Keeper {
   void BeginKeeping();
   bool AwaitStart();
   bool Start(std::vector<std::string> command);
-  [[nodiscard]] bool IsKillDue() const;
+  bool IsTimeUp();
+  bool IsKillDue();
   void KeepNoFiles();
   void Wait();
   int WaitMax();
+  void SetTimer() const;
+  void FollowEndTimes();
+  void HangUp();
   void OnSignals();
   void OnMessages();
   void OfferTerminal();
@@ -80,8 +87,11 @@ class Keeper {
   bool HasEnded();
   void Reply(int reply) const { send(lockctl_, &reply, sizeof reply, MSG_NOSIGNAL | MSG_DONTWAIT); }
 
-  int lockctl_;  // -1 once it has ended, or wants the command killed
+  int lockctl_;  // -1 once it has ended, or the command is to be killed
+  EndTimes& times_;
   int signals_ = -1;
+  int timer_ = -1;
+  bool is_time_up_ = false;
   Terminal terminal_{getpgid(getppid())};
   InheritedSignals inherited_{};
   Family family_{Daemons::kLeftAlone};
@@ -113,6 +123,10 @@ bool Keeper::AwaitStart() {
 }
 
 bool Keeper::Start(std::vector<std::string> command) {
+  if (IsTimeUp()) {
+    Reply(-ETIME);
+    return false;
+  }
   const pid_t keeper = getpid();
   const std::vector<char*> arguments = PointersTo(command);
   ForgetSignals();
@@ -126,10 +140,20 @@ bool Keeper::Start(std::vector<std::string> command) {
   return true;
 }
 
+// A renewal that comes afterwards changes nothing, since some of the command may be dead by then.
+bool Keeper::IsTimeUp() {
+  const paxos::Instant now = paxos::net::Now();  // first, in case this process stands still here
+  if (!is_time_up_ && now >= times_.Get().kill_at) {
+    is_time_up_ = true;
+    times_.BeginEnding();
+  }
+  return is_time_up_;
+}
+
 // The end of the socket shows ahead of the messages that wait in it.
-bool Keeper::IsKillDue() const {
+bool Keeper::IsKillDue() {
   pollfd socket{lockctl_, POLLRDHUP, 0};
-  return lockctl_ < 0 || poll(&socket, 1, 0) > 0;
+  return lockctl_ < 0 || IsTimeUp() || poll(&socket, 1, 0) > 0;
 }
 
 // Whoever reads what CMD writes waits until nobody has it open.
@@ -139,23 +163,52 @@ void Keeper::KeepNoFiles() {
   sigset_t signals = SignalsForCommand();
   sigaddset(&signals, SIGCHLD);
   signals_ = signalfd(-1, &signals, SFD_NONBLOCK);
+  timer_ = timerfd_create(CLOCK_BOOTTIME, 0);  // poll's own timeout stands still in a suspend
 }
 
 void Keeper::Wait() {
-  std::array<pollfd, 2> events{{{lockctl_, POLLIN, 0}, {signals_, POLLIN, 0}}};
+  SetTimer();
+  std::array<pollfd, 3> events{{{lockctl_, POLLIN, 0}, {signals_, POLLIN, 0}, {timer_, POLLIN, 0}}};
   poll(events.data(), events.size(), WaitMax());
   OnSignals();
   if (events[0].revents != 0) OnMessages();
+  if (lockctl_ >= 0) FollowEndTimes();
   if (lockctl_ < 0) family_.Kill();
 }
 
 // For poll: -1 while the kernel tells of all that matters.
 int Keeper::WaitMax() {
-  const bool is_told = !status_ && lockctl_ >= 0;
+  const bool is_told = !status_ && lockctl_ >= 0 && timer_ >= 0;
   if (is_told) return wants_terminal_ ? static_cast<int>(kOfferTerminalAgain.count()) : -1;
   const milliseconds wait = look_again_after_;
   look_again_after_ = std::min(2 * look_again_after_, kLookAgainLast);
   return static_cast<int>(wait.count());
+}
+
+// Setting a timer also forgets that it has fired, and a span of 0 turns it off.
+void Keeper::SetTimer() const {
+  itimerspec timer{};
+  if (lockctl_ >= 0) {
+    const auto [term_at, kill_at] = times_.Get();
+    const paxos::Instant next = times_.HasEndingBegun() ? kill_at : std::min(term_at, kill_at);
+    const std::chrono::nanoseconds span =
+        std::max<paxos::Duration>(paxos::TimerSpan(next - paxos::net::Now()), milliseconds{1});
+    timer.it_value = {span / std::chrono::seconds{1}, (span % std::chrono::seconds{1}).count()};
+  }
+  timerfd_settime(timer_, 0, &timer, nullptr);
+}
+
+void Keeper::FollowEndTimes() {
+  const paxos::Instant now = paxos::net::Now();
+  if (!IsTimeUp() && now >= times_.Get().term_at && times_.BeginEnding())
+    family_.Signal({SIGTERM, SIGCONT});
+  if (IsTimeUp()) HangUp();
+}
+
+void Keeper::HangUp() {
+  close(lockctl_);
+  lockctl_ = -1;
+  look_again_after_ = kLookAgainFirst;
 }
 
 // A command that is stopped hears of the signal only when it goes on.
@@ -172,12 +225,7 @@ void Keeper::OnMessages() {
   std::vector<int> signals;
   for (int signal = 0; recv(lockctl_, &signal, sizeof signal, MSG_DONTWAIT) > 0;)
     signals.push_back(signal);
-  if (signals.empty()) {
-    close(lockctl_);
-    lockctl_ = -1;
-    look_again_after_ = kLookAgainFirst;
-    return;
-  }
+  if (signals.empty()) return HangUp();
   if (family_.Signal(signals)) return;
   for (const int signal : signals) Reply(signal);
   kill(getppid(), SIGCHLD);
@@ -216,8 +264,8 @@ bool Keeper::HasEnded() {
 
 }  // namespace
 
-void KeepCommand(int lockctl, std::vector<std::string> command) noexcept {
-  _exit(Keeper(lockctl).Run(std::move(command)));
+void KeepCommand(int lockctl, EndTimes& times, std::vector<std::string> command) noexcept {
+  _exit(Keeper(lockctl, times).Run(std::move(command)));
 }
 
 }  // namespace lockservice

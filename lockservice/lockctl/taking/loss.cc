@@ -27,23 +27,26 @@ bool WasEndedEarly(Cluster& cluster) {
 
 // A session that was broken, or confirmed again too late, would keep the lock for nobody. A break
 // at once may follow the one that is known, so the history is read in any case.
-int ExplainLoss(Cluster& cluster, const RunFlags& flags, const Ending& ending,
-                const std::optional<Breakage>& known) {
+int ExplainLoss(Cluster& cluster, const RunFlags& flags, const Supervised& run) {
   const paxos::Instant now = paxos::net::Now();
   const paxos::SessionId session = *cluster.client().session();
   const bool is_early = WasEndedEarly(cluster);
-  const bool is_told = known || cluster.client().state(now) == SessionState::kLost;
-  if (is_told || cluster.client().valid_until() > ending.lost_at()) CloseSession(cluster);
+  const bool is_told = run.breakage || cluster.client().state(now) == SessionState::kLost;
+  if (is_told || cluster.client().valid_until() > run.ending.lost_at()) CloseSession(cluster);
   std::optional<Breakage> breakage;
   if (is_told) breakage = AskForBreakage(cluster, session, NamesOf(flags.acquire)).found;
-  if (!breakage) breakage = known;
+  if (!breakage) breakage = run.breakage;
   if (is_early && !breakage)
     return FailAsLost(flags, kEndedByServers,
                       "may have RUN ON when it could be granted to somebody else");
-  const bool may_have_passed_on = now >= ending.lost_at() || (breakage && breakage->is_at_once);
+  const bool may_have_passed_on =
+      run.ended_at >= run.ending.lost_at() || (breakage && breakage->is_at_once);
   const std::string in_time = breakage ? "had ended before" : "was ended before";
+  const char* const unrenewed = run.has_stalled
+                                    ? "lockctl was stopped or hung, and did not renew its session"
+                                    : "no server confirmed its session in time";
   return FailAsLost(
-      flags, breakage ? BrokenPhrase(*breakage) : "no server confirmed its session in time",
+      flags, breakage ? BrokenPhrase(*breakage) : unrenewed,
       (may_have_passed_on ? "RAN ON when" : in_time) + " it could be granted to somebody else");
 }
 

@@ -10,9 +10,17 @@
 
 namespace lockservice {
 
-// lockctl has ended the command. `known` is a break that it has heard of, or its max-hold.
-int ExplainLoss(Cluster& cluster, const RunFlags& flags, const Ending& ending,
-                const std::optional<Breakage>& known);
+// What became of a command under a lock.
+struct Supervised {
+  Ending ending;
+  std::optional<Breakage> breakage{};  // a break that lockctl has heard of, or its max-hold
+  bool is_overdue = false;             // it was ended because of its max-hold
+  bool has_stalled = false;            // lockctl did not run in time, so the keeper ended it
+  paxos::Instant ended_at{};
+};
+
+// lockctl or its keeper has ended the command.
+int ExplainLoss(Cluster& cluster, const RunFlags& flags, const Supervised& run);
 
 // The command has ended by itself with `status`, and a call has been made since. Nothing, and no
 // word, unless that was refused because of a break, or because the session was ended.

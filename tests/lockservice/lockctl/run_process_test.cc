@@ -180,15 +180,64 @@ TEST_F(RunTest, ALockctlThatGoesOnJustBeforeValidityEndsStillEndsTheCommand) {
   EXPECT_TRUE(says_so || !was_in_time) << run->Err();
 }
 
+TEST_F(RunTest, TheJobOfAStoppedLockctlHasEndedWhenTheLockPassesOn) {
+  const auto run =
+      StartRun("trap '' TERM; setsid -w sh -c 'echo $PPID $$; exec sleep 600'; true", "3s");
+  const std::vector<pid_t> job = AwaitPids(*run, 2);
+  run->Signal(SIGSTOP);
+  EXPECT_EQ(Ctl({"run", "a", "--", "true"}).exit_code, 0);
+  for (const pid_t pid : job) EXPECT_TRUE(Eventually([&] { return !IsAlive(pid); }));
+  run->Signal(SIGCONT);
+  EXPECT_EQ(run->ExitCode(), 75);
+  EXPECT_NE(run->Err().find("lockctl was stopped or hung"), std::string::npos) << run->Err();
+}
+
+// The job ends with 0, but was cut short.
+TEST_F(RunTest, TheJobOfAStoppedLockctlGetsTermAndIsNotSaidToHaveRunOn) {
+  const auto run =
+      StartRun("trap 'echo cleaned; exit 0' TERM; echo ready; while :; do sleep 0.05; done", "10s");
+  ASSERT_TRUE(run->AwaitOut("ready"));
+  run->Signal(SIGSTOP);
+  EXPECT_EQ(Ctl({"run", "a", "--", "true"}).exit_code, 0);
+  EXPECT_EQ(run->Out(), "ready\ncleaned\n");
+  run->Signal(SIGCONT);
+  EXPECT_EQ(run->ExitCode(), 75);
+  EXPECT_NE(run->Err().find("was ended before it could be"), std::string::npos) << run->Err();
+}
+
+TEST_F(RunTest, AJobThatEndsInTimeWhileLockctlIsStoppedKeepsItsExitCode) {
+  const auto run = StartRun("trap 'exit 5' USR1; echo $$; while :; do sleep 0.05; done", "8s");
+  const pid_t command = AwaitPids(*run, 1)[0];
+  run->Signal(SIGSTOP);
+  kill(command, SIGUSR1);
+  ExpectGoneUnderTheNextHolder({command});
+  run->Signal(SIGCONT);
+  EXPECT_EQ(run->ExitCode(), 5) << run->Err();
+}
+
+// A stopped keeper stands for one that a busy machine does not run.
+TEST_F(RunTest, AKeeperThatHasSleptThroughRenewalsEndsNoHealthyJob) {
+  const auto run = StartRun(
+      "trap 'exit 5' USR1; echo $PPID $LOCK_VALID_UNTIL_MS; while :; do sleep 0.05; done", "6s");
+  ASSERT_TRUE(run->AwaitOut("\n"));
+  pid_t keeper = 0;
+  std::int64_t first_valid_until = 0;
+  ASSERT_TRUE(bool(std::istringstream(run->Out()) >> keeper >> first_valid_until));
+  kill(keeper, SIGSTOP);
+  ASSERT_TRUE(Eventually([&] { return BootTime().count() > first_valid_until + 1'000; }));
+  run->Signal(SIGUSR1);
+  EXPECT_EQ(run->ExitCode(), 5) << run->Err();
+}
+
 TEST_F(RunTest, S05_AHolderThatWasPausedForTooLongIsToldAndItsLateWriteIsRefused) {
   const std::string mark = dir() / "mark";
-  const auto run = StartRun("echo $$ $LOCK_TOKEN; exec sleep 600", "3s");
+  const auto run = StartRun("echo $PPID $$ $LOCK_TOKEN; exec sleep 600", "3s");
   ASSERT_TRUE(run->AwaitOut("\n"));
+  pid_t keeper = 0;
   pid_t command = 0;
   std::string token;
-  ASSERT_TRUE(bool(std::istringstream(run->Out()) >> command >> token));
-  run->Signal(SIGSTOP);
-  kill(command, SIGSTOP);
+  ASSERT_TRUE(bool(std::istringstream(run->Out()) >> keeper >> command >> token));
+  for (const pid_t paused : {run->pid(), keeper, command}) kill(paused, SIGSTOP);
   const std::string write = "\"$0\" guard " + mark + " $LOCK_TOKEN -- true";
   EXPECT_EQ(Ctl({"run", "a", "--", "sh", "-c", write, LOCKCTL_PATH}).exit_code, 0);
   EXPECT_EQ(Ctl({"guard", mark, token, "--", "true"}).exit_code, 1);
