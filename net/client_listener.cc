@@ -32,7 +32,7 @@ Status ClientListener::Client::OnRelay(std::string_view payload) {
   const auto request = Decode<RelayRequest>(payload);
   if (!request) return request.error().Annotate("relay request");
   if (relay_ != nullptr) return {ErrorCode::kDamaged, "a second relay request"};
-  if (request->client.empty() && !IsAdmittedFromAfar())
+  if (request->client.empty() && !IsAdmitted())
     return {ErrorCode::kNotPermitted, "it is not relayed, since the leader would not admit it"};
   if (!request->client.empty() && connection_->is_encrypted() && !IsStillAMember())
     return {ErrorCode::kNotPermitted, "only a member may say where a client comes from"};

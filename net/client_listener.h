@@ -39,8 +39,6 @@ class ClientListener final : private ListenerEvents {
     virtual Status MayBackUp(const paxos::detail::BackupRequest& request) = 0;
     // Whether it may hear who leads, which any request would tell it.
     virtual bool IsAdmitted() { return false; }
-    // Whether the leader would admit it, where it does not count as coming from loopback.
-    virtual bool IsAdmittedFromAfar() { return IsAdmitted(); }
     // False for the certificate of a server that is known to be no member.
     virtual bool IsStillAMember() { return IsAdmitted(); }
     // It is destroyed next.

@@ -13,3 +13,5 @@ scrape_configs:
     # scheme: https
     # tls_config: {ca_file: /etc/prometheus/quorate-ca.crt}
     # authorization: {credentials_file: /etc/prometheus/quorate-token}
+    # With --tls alone, leave `authorization` out, and add a user's tls.crt and tls.key to `tls_config`,
+    # as `cert_file` and `key_file`.

@@ -9,7 +9,6 @@
 #include "lockservice/access/secrets.h"
 #include "lockservice/objects/leases/script_commit.h"
 #include "lockservice/objects/leases/upkeep.h"
-#include "net/address.h"
 
 namespace lockservice {
 namespace {
@@ -18,10 +17,10 @@ paxos::Status NotPermitted(std::string why) {
   return {paxos::ErrorCode::kNotPermitted, std::move(why)};
 }
 
-bool IsOnThisMachine(const std::string& remote) {
-  const auto address = paxos::net::ParseAddress(remote);
-  return address.has_value() && paxos::net::IsLoopback(*address);
-}
+constexpr const char* kNeedsCertificate =
+    "this server has TLS and no access file, so all callers need a client certificate, also on its "
+    "own machine, and may then do everything; `lockd certs --user NAME` makes one, and tokens need "
+    "`lockd run --access`";
 
 // It looks at all of them, wherever the digest is.
 bool HasDigest(const UserRule& user, std::string_view digest) {
@@ -170,11 +169,8 @@ paxos::Result<Caller> Access::Identify(const Credentials& credentials) const {
     caller = ByToken(*std::move(caller), credentials.token);
   } else if (credentials.certificate) {
     caller = ByCertificate(*std::move(caller), *credentials.certificate);
-  } else if (!rules_ && options_.needs_certificate_from_afar &&
-             !IsOnThisMachine(credentials.remote)) {
-    return NotPermitted(
-        "this server has TLS and no access file, so callers from other machines need a client "
-        "certificate, and may then do everything; tokens need `lockd run --access`");
+  } else if (IsShutOut(*caller)) {
+    return NotPermitted(kNeedsCertificate);
   }
   if (rules_ && caller.has_value() && NamesAUser(credentials) && credentials.user != caller->user)
     return NotPermitted("wrong token or user");
@@ -195,7 +191,8 @@ paxos::Result<Caller> Access::ByCertificate(Caller caller,
   if (named.cluster != options_.cluster)
     return NotPermitted("the certificate is for another cluster");
   caller.is_server = named.role == paxos::net::Certified::Role::kServer;
-  if (caller.is_server && !options_.members.contains(named.node))
+  caller.node = named.node;
+  if (caller.is_server && !IsMember(named.node))
     return NotPermitted("the certificate is for a server that is no member of this cluster");
   caller.user = caller.is_server ? kServerUser : named.user;
   if (caller.user.empty() || caller.user.size() > kUserBytesMax || FindRights(caller) == nullptr) {
@@ -222,6 +219,7 @@ const Rights* Access::FindRights(const Caller& caller) const {
 
 const Rights* Access::FindRightsOfLogin(const Caller& caller) const {
   static const Rights all = Rights::All();
+  if (IsShutOut(caller)) return nullptr;
   if (!Restricts(caller)) return &all;
   if (caller.user.empty()) return &rules_->anonymous;
   const auto found = rules_->users.find(caller.user);
@@ -267,6 +265,8 @@ paxos::Status Access::Permit(const Caller& caller, const Query& query) {
 paxos::Status Access::Permit(const Caller& caller, const Demand& demand) {
   const Rights* rights = FindRights(caller);
   if (rights == nullptr) {
+    if (caller.is_server) return Refuse(caller, demand, "this server was removed from the cluster");
+    if (caller.user.empty()) return Refuse(caller, demand, kNeedsCertificate);
     return Refuse(caller, demand,
                   std::string(caller.token_digest.empty() ? "the certificate" : "this token") +
                       " of user " + caller.user + " is no longer accepted");

@@ -23,9 +23,8 @@ struct AccessOptions {
   // Certificates must name this cluster, and those of servers one of its members.
   paxos::ClusterId cluster{};
   std::set<paxos::NodeId> members{};
-  // While there are no rules: whether callers from other addresses than loopback need a
-  // certificate.
-  bool needs_certificate_from_afar = false;
+  // While there are no rules: whether each caller needs a certificate, also on loopback.
+  bool needs_certificate = false;
   AuditLog* audit = nullptr;  // null: there is none. It must outlive the Access
 };
 
@@ -58,10 +57,12 @@ class Access {
   paxos::Status Permit(const Caller& caller, const Query& query);
   paxos::Status Permit(const Caller& caller, const Demand& demand);
 
-  // None, once its token or its user is no longer in the rules.
+  // None, once its token or its user is no longer in the rules, or its server is no member.
   [[nodiscard]] const Rights& RightsOf(const Caller& caller) const;
   // Whether anything could be refused to it.
-  [[nodiscard]] bool Restricts(const Caller& caller) const { return rules_ && !caller.is_server; }
+  [[nodiscard]] bool Restricts(const Caller& caller) const {
+    return IsShutOut(caller) || (rules_ && !caller.is_server);
+  }
 
   // ---- answers may speak of other names than the request did
   [[nodiscard]] bool ReadsAll(const Caller& caller) const;
@@ -79,11 +80,17 @@ class Access {
   paxos::Status Refuse(const Caller& caller, const Demand& demand, std::string why);
 
  private:
+  // Its server was removed, or it lacks the certificate that is needed. The second is the caller of
+  // a health check, which is served without Admit.
+  [[nodiscard]] bool IsShutOut(const Caller& caller) const {
+    if (caller.is_server) return caller.node != paxos::NodeId{} && !IsMember(caller.node);
+    return !rules_ && options_.needs_certificate && caller.user.empty();
+  }
   [[nodiscard]] paxos::Result<Caller> Identify(const Credentials& credentials) const;
   [[nodiscard]] paxos::Result<Caller> ByCertificate(Caller caller,
                                                     const paxos::net::Certified& named) const;
   [[nodiscard]] paxos::Result<Caller> ByToken(Caller caller, std::string_view token) const;
-  // Null: its credentials are no longer in the rules.
+  // Null: its credentials are no longer accepted.
   [[nodiscard]] const Rights* FindRights(const Caller& caller) const;
   [[nodiscard]] const Rights* FindRightsOfLogin(const Caller& caller) const;
 

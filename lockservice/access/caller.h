@@ -54,6 +54,8 @@ struct Caller {
   std::string program{};
   // Null unless it has logged in as several users. See detail::AddLogin.
   std::shared_ptr<detail::EarlierLogins> earlier{};
+  // The member that its certificate names. 0 with `is_server`: a door acts for this server itself.
+  paxos::NodeId node{};
 
   // A ZooKeeper client logs in after it has got its session, so all its leases are anonymous.
   [[nodiscard]] Tenant tenant() const { return {door, door == Door::kZooKeeper ? "" : user}; }

@@ -6,7 +6,6 @@
 #include "lockservice/access/renewals.h"
 #include "lockservice/access/secrets.h"
 #include "lockservice/server/inventory.h"
-#include "net/streams/listening_socket.h"
 
 namespace lockservice {
 namespace {
@@ -72,23 +71,16 @@ paxos::Status NativeCaller::LogIn(std::string token) {
 
 // A client that was refused is judged again at its next request, since the rules may have changed.
 paxos::Status NativeCaller::Admit() {
-  if (server_ && !access_.IsMember(*server_))
+  if (caller_ && caller_->is_server && !IsMember())
     return access_.Refuse(*caller_, {"login"}, "this server was removed from the cluster");
   if (caller_) return paxos::Status::Ok();
   may_log_in_ = false;
   paxos::Result<Caller> caller = access_.Admit(credentials_);
   if (!caller.has_value()) return caller.error();
   caller_ = *std::move(caller);
-  if (caller_->is_server) server_ = credentials_.certificate->node;
   credentials_ = {};
   if (access_.rules() || caller_->is_server) owner_ = OwnerFor(caller_->user);
   return paxos::Status::Ok();
-}
-
-paxos::Status NativeCaller::AdmitFromAfar() {
-  if (const auto address = paxos::net::ParseAddress(credentials_.remote))
-    credentials_.remote = paxos::net::detail::RelayedRemote(*address);
-  return Admit();
 }
 
 Clearance NativeCaller::Clear(Request& request, Role role) {

@@ -30,8 +30,6 @@ class NativeCaller {
 
   // Checks its credentials, unless that has been done. Clear does so too.
   paxos::Status Admit();
-  // For a client that asks to be relayed: as Admit, but it does not count as coming from loopback.
-  paxos::Status AdmitFromAfar();
 
   // Puts the owner into the nonce of an Open. `role` is the server's: what a follower is asked does
   // not happen, and gets no line in the audit log.
@@ -43,7 +41,9 @@ class NativeCaller {
   [[nodiscard]] std::string user() const { return caller_ ? caller_->user : ""; }
 
   // It was admitted as a server and is still a member, so Clear would let any call pass unrecorded.
-  [[nodiscard]] bool IsMember() const { return server_ && access_.IsMember(*server_); }
+  [[nodiscard]] bool IsMember() const {
+    return caller_ && caller_->is_server && access_.IsMember(caller_->node);
+  }
 
   // Takes out what the caller may not see, and tells the audit log the outcome.
   void Review(OutgoingResponse& response);
@@ -66,9 +66,8 @@ class NativeCaller {
 
   Access& access_;
   Credentials credentials_;
-  std::optional<Caller> caller_;         // once it is admitted
-  SessionOwner owner_{};                 // of its sessions, if there are rules
-  std::optional<paxos::NodeId> server_;  // that its certificate names
+  std::optional<Caller> caller_;  // once it is admitted
+  SessionOwner owner_{};          // of its sessions, if there are rules
   bool may_log_in_ = true;
   bool has_begun_backup_ = false;
   std::map<RequestId, std::unique_ptr<AuditedCall>> audited_;

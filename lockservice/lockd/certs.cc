@@ -300,11 +300,13 @@ void SayWhatComesNext(const CertsFlags& flags, const CertsFolder& folder, const 
       "\nNew certificates last %u days. Before they end, run this again with --renew.\n"
       "Keep %s/ca.key secret and off the servers: whoever has it can make any certificate.\n"
       "Copy each server's folder to that server, for the account that runs lockd. Then:\n"
-      "  lockd run --cluster %s --dir DATA --tls %s\n"
-      "Give each user that user's folder. A client without a certificate needs only %s. Then:\n"
+      "  lockd run --cluster %s --dir DATA --tls %s%s\n"
+      "Give each user that user's folder. With --access, a client with a token needs only %s. "
+      "Then:\n"
       "  lockctl --endpoints %s --tls %s status\n",
       flags.days, folder.authority().path().c_str(), flags.cluster_file.c_str(), set.c_str(),
-      folder.trust().c_str(), ShortText(node.client).c_str(), client.c_str());
+      flags.users.empty() ? " --access FILE" : "", folder.trust().c_str(),
+      ShortText(node.client).c_str(), client.c_str());
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ Status Protection::Open(const RunPlan& plan) {
   if (Status loaded = LoadCertificates(plan); !loaded.ok()) return loaded;
   if (Status opened = OpenAudit(); !opened.ok()) return opened;
   AccessOptions options{.cluster = plan.cluster,
-                        .needs_certificate_from_afar = tls_ != nullptr && !flags_.insecure,
+                        .needs_certificate = tls_ != nullptr && !flags_.insecure,
                         .audit = audit_ ? &*audit_ : nullptr};
   // The server's loop replaces these by the members that the log has.
   for (const ClusterNode& node : plan.nodes) options.members.insert(node.id);

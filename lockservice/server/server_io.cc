@@ -103,7 +103,6 @@ class ServerLoop::ClientPort final : public paxos::net::detail::ClientListener::
                           .WithReason(paxos::ErrorReason::kForbidden);
   }
   bool IsAdmitted() override { return !caller_ || caller_->Admit().ok(); }
-  bool IsAdmittedFromAfar() override { return !caller_ || caller_->AdmitFromAfar().ok(); }
   void OnGone() override { loop_.server_.OnDisconnect(id()); }
 
   ServerLoop& loop_;

@@ -113,8 +113,7 @@ TEST(RelayRightsTest, AWrongTokenIsNotRelayed) {
   });
 }
 
-// Without an access file, whoever is on a server's machine may do everything at that server.
-TEST(RelayRightsTest, LoopbackGivesNoRightBeyondItsOwnServer) {
+TEST(RelayRightsTest, LoopbackGivesNoRight) {
   WithTrio({.has_tls = true}, [](Trio& trio) {
     const RelayRequest request{Trio::AddressOf(trio.leader)};
     for (const std::size_t server : {trio.follower(), trio.leader}) {

@@ -22,6 +22,7 @@ Session::Session(Gateway& gateway, Platform& platform, Caller caller, SessionEve
       alarm_(platform.MakeAlarm()),
       heard_(Now()) {
   keeper_.is_server = true;
+  keeper_.node = {};
 }
 
 // It jumps ahead at a resume, since the clock may have missed a part of the suspend.

@@ -17,7 +17,7 @@ inline void AddProtection(CLI::App& run, ServeFlags& flags) {
       ->check(WhyNoFile);
   run.add_option("--access", flags.access_file,
                  "Access file: the users, and what each may do. It is read again when it changes. "
-                 "Without it, other machines need a client certificate, and may do everything")
+                 "Without it, all clients of --tls need a certificate, and may do everything")
       ->check(WhyNoFile)
       ->needs("--tls");
   run.add_option(

@@ -35,13 +35,25 @@ TEST_F(AccessTest, WithoutRulesEverybodyMayDoEverything) {
   EXPECT_EQ(open.RightsOf(caller), Rights::All());
 }
 
-TEST_F(AccessTest, WithTlsAloneOtherMachinesNeedACertificate) {
-  access = Access({.cluster = kCluster, .needs_certificate_from_afar = true});
-  EXPECT_TRUE(Admits({.remote = "127.0.0.1:4"}));
-  EXPECT_TRUE(Admits({.remote = "[::1]:4"}));
+TEST_F(AccessTest, WithTlsAloneEverybodyNeedsACertificate) {
+  access = Access({.cluster = kCluster, .needs_certificate = true});
+  EXPECT_FALSE(Admits({.remote = "127.0.0.1:4"}));
+  EXPECT_FALSE(Admits({.remote = "[::1]:4"}));
+  EXPECT_EQ(access.RightsOf({.door = Door::kHttp, .remote = "127.0.0.1:4"}), Rights{});
   EXPECT_TRUE(Admits({.remote = kAfar, .certificate = kTakersCertificate}));
   const auto refused = access.Admit({.remote = kAfar, .token = "taker"});
   EXPECT_NE(refused.error().message().find("need a client certificate"), std::string::npos);
+}
+
+TEST_F(AccessTest, AServerThatWasAdmittedLosesItsRightsWithItsRemoval) {
+  Access without_rules({.cluster = kCluster, .members = {kMember.node}, .needs_certificate = true});
+  for (Access* each : {&access, &without_rules}) {
+    const Caller server = *each->Admit({.door = Door::kRedis, .certificate = kMember});
+    ASSERT_TRUE(each->Permit(server, kTakeOwn).ok());
+    each->SetMembers({paxos::NodeId(2)});
+    EXPECT_EQ(each->Permit(server, kTakeOwn).message(), "this server was removed from the cluster");
+    EXPECT_EQ(each->RightsOf(server), Rights{});
+  }
 }
 
 TEST_F(AccessTest, ATokenSaysWhoItIsAndANameMustAgree) {

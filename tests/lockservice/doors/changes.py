@@ -18,6 +18,8 @@ def add_learner(cluster: Cluster, name: str, *options: str) -> Server:
         subprocess.run([LOCKD, "certs", "--cluster", cluster.file, "--out", cluster.certs, "--join", name],
                        check=True, capture_output=True)
         server.options = ["--tls", cluster.path(f"certs/joined/{name}")]
+        if "--access" in cluster.servers[0].options:
+            server.options += ["--access", cluster.access_file]
         options += ("--client-tls", cluster.path("certs/users/ops"))
     command = [LOCKD, "join", "--no-run", "--dir", server.directory, *server.place(),
                "--endpoints", cluster.leader().address("client"), *server.options, *options]
