@@ -48,7 +48,8 @@ bool SessionGate::Admits(ConnectionId connection, const Use& use) {
   const bool is_tied = tie != Tie{use.session};
   if (!is_tied && !use.owner) return true;
   if (Find(tie, use.owner) != Finding::kOwn) return false;
-  if (!is_tied) return true;
+  // The tie stays if nothing else shows that the session is the client's.
+  if (!is_tied || (use.owner && Find({use.session}, use.owner) != Finding::kOwn)) return true;
   Ties& others = unchecked_.at(connection);
   std::erase(others, tie);
   if (others.empty()) unchecked_.erase(connection);
@@ -88,7 +89,9 @@ std::optional<SessionGate::Finding> SessionGate::Find(const Tie& tie,
       !tie.nonce || tie.nonce == nonce ||
       (opener && own_nonce_ != nullptr && own_nonce_(*opener, *tie.nonce) == *nonce);
   if (!is_meant) return Finding::kNotHere;
-  return opener && owner && opener != owner ? Finding::kOfAnotherUser : Finding::kOwn;
+  // A session from before users were told apart is that of the client that has drawn its nonce.
+  const bool is_own = !owner || (opener ? opener == owner : tie.nonce.has_value());
+  return is_own ? Finding::kOwn : Finding::kOfAnotherUser;
 }
 
 }  // namespace paxos::detail

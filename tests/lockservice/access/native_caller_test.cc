@@ -93,8 +93,10 @@ TEST_F(NativeCallerTest, ItsOwnerAndAdministratorsMayCloseASession) {
   EXPECT_EQ(server->sessions().size(), 0U);
 }
 
-TEST_F(NativeCallerTest, ASessionFromBeforeTheRulesStaysUsable) {
-  const RequestId id = AskAs("taker", AcquireCall(OpenSession(kAnn), 1, "a/x"));
+TEST_F(NativeCallerTest, ASessionFromBeforeTheRulesIsNotUsedByItsIdAlone) {
+  const SessionId session = OpenSession(kAnn);
+  EXPECT_NE(WhyRefused("taker", CloseRequest{session}).find(kOfAnotherUser), std::string::npos);
+  const RequestId id = AskAs("admin", AcquireCall(session, 1, "a/x"));
   EXPECT_TRUE(std::holds_alternative<Granted>(ReplyOf(id)));
 }
 

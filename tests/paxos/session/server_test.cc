@@ -504,8 +504,13 @@ TEST_F(SessionGateTest, TellsTheIdWhenTheClusterGetsOneAndThenGoesByIt) {
   EXPECT_EQ(Judge({session}), Finding::kOwn);
 }
 
-TEST_F(SessionGateTest, AnyUserMayGoOnInASessionWithoutAnOwner) {
-  EXPECT_EQ(Judge({Open(kAnn), detail::SessionOwner(4)}), Finding::kOwn);
+TEST_F(SessionGateTest, OnlyTheClientThatOpenedItGoesOnInASessionWithoutAnOwner) {
+  const detail::SessionGate::Use use{Open(kAnn), detail::SessionOwner(4)};
+  EXPECT_EQ(Judge(use), Finding::kOfAnotherUser);
+  EXPECT_EQ(Judge({use.session}), Finding::kOwn);
+  Tie({use.session, Nonce{7, 1}});
+  EXPECT_EQ(Judge(use), Finding::kOwn);
+  EXPECT_EQ(Judge(use), Finding::kOwn);
 }
 
 TEST_F(SessionGateTest, T1_DoesNotWaitForAMachineThatIsLentOrLags) {
