@@ -8,6 +8,7 @@
 #include "net/service/certificates.h"
 #include "net/service/protocol.h"
 #include "paxos/session/call_view.h"
+#include "paxos/session/gate.h"
 
 namespace paxos::service {
 namespace {
@@ -15,8 +16,32 @@ namespace {
 // A client without a certificate stays long enough to be told so.
 constexpr Duration kStrangersPatience = std::chrono::seconds{5};
 
+constexpr const char* kRemovedServer =
+    "the certificate is that of a server which this cluster has removed";
+
 std::string UserOfServer(const net::Certified& who) {
   return "server:" + (who.host.empty() ? ShortText(who.node) : who.host);
+}
+
+// A removed server may find out that it is removed: it may ask who the members are, and repeat its
+// own removal or its own addition, which the log then answers without a change [N1].
+bool IsAboutOwnRemoval(const SessionRequest& request, NodeId self) {
+  const auto* question = std::get_if<Question>(&request.body);
+  if (question == nullptr) return false;
+  const Result<Inquiry> inquiry = Decode<Inquiry>(question->payload);
+  if (!inquiry) return false;
+  const auto* change = std::get_if<MemberChange>(&*inquiry);
+  if (change == nullptr) return std::holds_alternative<MembersInquiry>(*inquiry);
+  if (const auto* add = std::get_if<AddMember>(change)) return add->member.node == self;
+  const auto* removal = std::get_if<RemoveMember>(change);
+  return removal != nullptr && removal->node == self;
+}
+
+// These give up a session, or restrict their sender.
+bool NeedsNoRight(const SessionRequest& request) {
+  return std::holds_alternative<CloseSession>(request.body) ||
+         (request.id == paxos::detail::kTieRequest &&
+          std::holds_alternative<Question>(request.body));
 }
 
 }  // namespace
@@ -50,6 +75,12 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   [[nodiscard]] bool IsAdmin() const {
     return is_admin_ && (host_.empty() || owner_.member_names_.contains(host_));
   }
+  // It is asked at each request, so a removal also holds for open connections.
+  [[nodiscard]] bool IsRemoved() const {
+    if (node_ == NodeId{} || owner_.server_ == nullptr) return false;
+    const Configurations& log = owner_.server_->node().replica().configurations();
+    return !log.everyone().Lists(node_) && log.WasRemoved(node_);
+  }
 
   void OnOpened() override {
     const std::optional<net::Certified> who = connection().certified();
@@ -58,6 +89,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
                 (who && (who->role == net::Certified::Role::kServer || who->user == kAdminUser));
     if (who) user_ = who->user.empty() ? UserOfServer(*who) : who->user;
     if (who) host_ = who->host;
+    if (who && is_known_) node_ = who->node;
     if (is_known_) {
       // A call that fits no slot is read, and refused. If its connection were closed, the client
       // would send it again on each new one, and get no other call through.
@@ -71,33 +103,54 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
 
   Status OnRequest(const Frame& frame) override {
     version_ = detail::VersionOfGroup(frame.group);
-    if (is_known_) return detail::PassRequest(owner_.events_, id(), frame.payload, IsAdmin());
+    if (IsAdmitted()) return detail::PassRequest(owner_.events_, id(), frame.payload, IsAdmin());
     const auto request = Decode<SessionRequest>(frame.payload);
     if (!request) return request.error();
-    const Refused refused{"this cluster serves only clients that show one of its certificates",
-                          ErrorReason::kForbidden};
-    connection().Send(FrameType::kClientResponse, 0, [&](std::string* out) {
-      BinaryWriter(out, version_).Write(SessionResponse{request->id, refused});
-    });
+    if (is_known_) return OnRequestOfRemoved(*request);
+    Answer(request->id,
+           Refused{"this cluster serves only clients that show one of its certificates",
+                   ErrorReason::kForbidden});
     return Status::Ok();
   }
 
+  // [X1] A refusal would say that a call has had no effect, although it may have been sent before
+  // the removal too. So the session is called expired, and the Open of the next one is refused.
+  Status OnRequestOfRemoved(const SessionRequest& request) {
+    const bool may_ask = IsAboutOwnRemoval(request, node_);
+    if (may_ask || NeedsNoRight(request))
+      return owner_.events_.OnRequest({id(), request.id}, request.body, may_ask);
+    if (paxos::detail::SessionNamedIn(request.body))
+      Answer(request.id, CommandResult{SessionError::kExpired, owner_.server_->applied()});
+    else
+      Answer(request.id, Refused{kRemovedServer, ErrorReason::kForbidden});
+    return Status::Ok();
+  }
+
+  void Answer(RequestId request, const SessionAnswer& answer) {
+    connection().Send(FrameType::kClientResponse, 0, [&](std::string* out) {
+      BinaryWriter(out, version_).Write(SessionResponse{request, answer});
+    });
+  }
+
   Status MayBackUp(const paxos::detail::BackupRequest& /*request*/) override {
-    if (is_known_ && IsAdmin()) return Status::Ok();
-    return Status(ErrorCode::kNotPermitted,
-                  std::string(detail::kBackupForbidden) +
-                      "a backup takes the certificate of a server, or of user admin")
+    if (IsStillAMember()) return Status::Ok();
+    return Status(
+               ErrorCode::kNotPermitted,
+               std::string(detail::kBackupForbidden) +
+                   (IsRemoved() ? kRemovedServer
+                                : "a backup takes the certificate of a server, or of user admin"))
         .WithReason(ErrorReason::kForbidden);
   }
 
-  bool IsAdmitted() override { return is_known_; }
-  bool IsStillAMember() override { return is_known_ && IsAdmin(); }
+  bool IsAdmitted() override { return is_known_ && !IsRemoved(); }
+  bool IsStillAMember() override { return IsAdmitted() && IsAdmin(); }
   void OnGone() override { owner_.events_.OnClientGone(id()); }
 
   ClientPorts& owner_;
   net::Timer patience_;
   std::string user_;
   std::string host_;
+  NodeId node_{};  // that its certificate names; 0 for a user or a host
   unsigned version_ = kFormatVersion;
   bool is_known_ = false;
   bool is_admin_ = false;

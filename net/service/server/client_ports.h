@@ -43,9 +43,13 @@ class ClientPorts final {
   ClientPorts(ClientPortEvents& events, Log log, paxos::detail::Backups* backups = nullptr);
   ~ClientPorts() { near_->Close(); }
 
-  // As in ClientListener.
-  void LeadToLeaderOf(const SessionServer& server) { clients_.LeadToLeaderOf(server); }
-  // With `tls`, only clients that show a certificate of `cluster` are served.
+  // As in ClientListener. Its log also says which servers were removed.
+  void LeadToLeaderOf(const SessionServer& server) {
+    server_ = &server;
+    clients_.LeadToLeaderOf(server);
+  }
+  // With `tls`, only clients that show a certificate of `cluster` are served, and no server that
+  // the cluster has removed.
   Status Open(net::Runtime& runtime, const net::Address& address, ClusterId cluster, NodeId self,
               const std::shared_ptr<const net::Tls>& tls,
               net::detail::SharedPort* shared_port = nullptr);
@@ -72,6 +76,7 @@ class ClientPorts final {
   class Port;
 
   ClientPortEvents& events_;
+  const SessionServer* server_ = nullptr;
   net::Runtime* runtime_ = nullptr;
   ClusterId cluster_{};
   bool has_tls_ = false;

@@ -5,6 +5,7 @@
 #include "net/service/certificates.h"
 #include "net/service/protocol.h"
 #include "net/tls/tls.h"
+#include "quorate/admin.h"
 #include "quorate/client.h"
 #include "tests/net/service/desk.h"
 
@@ -15,7 +16,8 @@ namespace {
 class BareClient final : private net::detail::ServerConnectionEvents {
  public:
   BareClient(const std::string& address, const std::string& tls) {
-    connection_.Open(address, {GreetingOf({}), {.tls = *net::Tls::Load(tls)}});
+    connection_.Open(address,
+                     {GreetingOf({}), {.tls = tls.empty() ? nullptr : *net::Tls::Load(tls)}});
     runtime_.Run();
   }
   SessionResult Do(const SessionRequestBody& body) {
@@ -79,11 +81,27 @@ class StrangersTest : public DeskCluster {
     EXPECT_EQ(IssueCertificate({folder_ / "ca", "tally", holder, name, tls}), Status::Ok());
     return tls;
   }
-  void FoundWithTls() {
+  void FoundWithTls(const std::string& names = "a") {
     has_tls_ = true;
-    Issue(Holder::kFounder, "a");
-    Found("a");
+    for (const char name : names) Issue(Holder::kFounder, {name});
+    Found(names);
     AwaitInstance('a');
+  }
+  // `open` has that server's certificate, and a session from before.
+  void ExpectNoRights(char name, Client& open) {
+    const ClientOptions options{
+        .servers = ClientAddress('a'), .tls = OptionsOf(name).tls, .timeout = kPatience};
+    const auto fresh = *Client::Make(options);
+    const std::string sum = *services_.at('a')->Ask("sum").get();
+    EXPECT_FALSE(open.Call("add").get());
+    for (Client* client : {&open, fresh.get()}) {
+      EXPECT_TRUE(Says(MessageOf(client->Ask("sum").get()), "has removed"));
+      EXPECT_TRUE(Says(MessageOf(client->HandOver("a").get()), "has removed"));
+      EXPECT_TRUE(Says(MessageOf(client->Remove("a").get()), "has removed"));
+    }
+    EXPECT_TRUE(Says(MessageOf(fresh->Call("add").get()), "has removed"));
+    EXPECT_TRUE(Says(MessageOf(Backup(options, folder_ / "backup")), "has removed"));
+    EXPECT_EQ(*services_.at('a')->Ask("sum").get(), sum);
   }
 };
 
@@ -215,6 +233,49 @@ TEST_F(StrangersTest, AnOrdinaryUserCannotUseTheSessionOfAnotherUserOrOfAServer)
   BareClient server(ClientAddress('a'), OptionsOf('a').tls);
   EXPECT_EQ(admin.Do(CloseSession{servers}), SessionResult(SessionClosed{}));
   EXPECT_EQ(server.Do(CloseSession{anns}), SessionResult(SessionClosed{}));
+}
+
+TEST_F(StrangersTest, AServerThatRemovesItselfHearsOfThatAndLosesItsRights) {
+  FoundWithTls("ab");
+  const auto open = ClientOf('a', OptionsOf('b').tls);
+  ASSERT_TRUE(open->Call("add").get());
+  ASSERT_EQ(MessageOf(open->Remove("b").get()), "no error");
+  services_.erase('b');
+  ASSERT_TRUE(services_.at('a')->Call("add").get());
+  ExpectNoRights('b', *open);
+}
+
+TEST_F(StrangersTest, AServerThatIsReplacedLosesItsRights) {
+  FoundWithTls("ab");
+  const auto open = ClientOf('a', OptionsOf('b').tls);
+  ASSERT_TRUE(open->Call("add").get());
+  Issue(Holder::kJoiner, "c");
+  const auto joined = Service::Join(
+      OptionsOf('c'), {.self = Server('c'), .servers = ClientAddress('a'), .replaces = "b"},
+      std::make_unique<Tally>());
+  ASSERT_EQ(MessageOf(joined), "no error");
+  EXPECT_EQ(services_.at('b')->Wait().code(), ErrorCode::kNotFound);
+  for (Service* server : {joined->get(), services_.at('a').get()}) {
+    while (server->AskForMembers().get()->members.size() > 2) {
+    }
+    ASSERT_TRUE(server->Call("add").get());
+  }
+  ExpectNoRights('b', *open);
+}
+
+TEST_F(StrangersTest, AnOrdinaryUserCannotUseASessionFromBeforeTls) {
+  Found("a");
+  ASSERT_TRUE(services_.at('a')->Call("add").get());
+  const SessionId old = BareClient(ClientAddress('a'), "").Open(1);
+  services_.clear();
+  has_tls_ = true;
+  Issue(Holder::kFounder, "a");
+  Start('a');
+  ASSERT_TRUE(services_.at('a')->Call("add").get());
+  BareClient bob(ClientAddress('a'), Issue(Holder::kUser, "bob"));
+  EXPECT_EQ(bob.Do(CloseSession{old}), SessionResult(SessionError::kExpired));
+  BareClient admin(ClientAddress('a'), Issue(Holder::kUser, kAdminUser));
+  EXPECT_EQ(admin.Do(CloseSession{old}), SessionResult(SessionClosed{}));
 }
 
 TEST_F(StrangersTest, AUserGoesOnInItsSessionOnANewConnection) {
