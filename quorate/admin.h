@@ -261,9 +261,14 @@ class AdminClient {
   // ---- For good: all hosts refuse each certificate with that name, and end its connections. It
   // takes a certificate that names all groups. kUnavailable: those that answer have obeyed, and
   // tell the others when they are back. The host must have been drained.
-  Result<std::string> RetireHost(const std::string& host);
+  // kInvalidArgument: no group lists the name, and no host has seen its certificate since its
+  // start.
+  enum class IfUnknown : std::uint8_t { kRefuse, kRetire };
+  Result<std::string> RetireHost(const std::string& host,
+                                 IfUnknown if_unknown = IfUnknown::kRefuse);
   // Not the user admin.
-  Result<std::string> RetireUser(const std::string& user);
+  Result<std::string> RetireUser(const std::string& user,
+                                 IfUnknown if_unknown = IfUnknown::kRefuse);
 
  private:
   explicit AdminClient(std::unique_ptr<detail::Surveyor> surveyor);

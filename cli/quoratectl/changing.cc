@@ -51,17 +51,17 @@ quoratectl delete shard-7 --instance 3f09a1c4)",
 constexpr CommandHelp kRetireHelp = {
     .name = "retire",
     .summary = "Make the certificates of a host or a user open nothing",
-    .usage = "host|user NAME",
+    .usage = "host|user NAME [--even-if-unknown]",
     .text =
         R"(All hosts refuse each certificate with that name, and end its connections. This cannot be undone,
 and the name cannot be used again. Drain a host first. It takes a certificate of admin that names
-all groups. Hosts that are down are told by the others when they are back. Hosts do not know which
-certificates were issued, so a misspelled name is retired like any other.)",
+all groups. Hosts that are down are told by the others when they are back. A name that no host has
+seen since its start is refused, since it may be misspelled.)",
     .examples = R"(quoratectl retire host c
 quoratectl retire user shop)",
     .exit_codes =
         R"(0 done; 1 refused; 69 no server answers; 75 done, but some host has yet to be told; 76 a host's
-program is too old; 77 no permission; 78 wrong name)",
+program is too old; 77 no permission; 78 wrong or unknown name)",
 };
 
 constexpr CommandHelp kHandoverHelp = {
@@ -314,12 +314,16 @@ void AddHostCommands(AdminCommands& commands, Words& words) {
            NamesInto(words.groups));
 
   const auto kind = std::make_shared<std::string>();
-  AdminCommand& retire = AddCommand(commands, kRetireHelp, [&words, kind](AdminClient& admin) {
-    return PrintSentence(
-        words, *kind == "host" ? admin.RetireHost(words.host) : admin.RetireUser(words.host));
-  });
+  const auto unknown = std::make_shared<AdminClient::IfUnknown>(AdminClient::IfUnknown::kRefuse);
+  AdminCommand& retire =
+      AddCommand(commands, kRetireHelp, [&words, kind, unknown](AdminClient& admin) {
+        return PrintSentence(words, *kind == "host" ? admin.RetireHost(words.host, *unknown)
+                                                    : admin.RetireUser(words.host, *unknown));
+      });
   retire.AddOperand("KIND", "host or user", ChoiceInto(*kind, {"host", "user"}));
   retire.AddOperand("NAME", "As in its certificate", NameInto(words.host));
+  retire.options().AddFlag("--even-if-unknown", "The name is right, although no host has seen it",
+                           [unknown] { *unknown = AdminClient::IfUnknown::kRetire; });
 }
 
 }  // namespace

@@ -207,12 +207,12 @@ Result<AdminClient::Names> AdminClient::Abandon(const std::string& group, Loss l
   return detail::AbandonGroup(*surveyor_, group, loss);
 }
 
-Result<std::string> AdminClient::RetireHost(const std::string& host) {
-  return detail::RetireHost(*surveyor_, host);
+Result<std::string> AdminClient::RetireHost(const std::string& host, IfUnknown if_unknown) {
+  return detail::RetireHost(*surveyor_, host, if_unknown);
 }
 
-Result<std::string> AdminClient::RetireUser(const std::string& user) {
-  return detail::RetireUser(*surveyor_, user);
+Result<std::string> AdminClient::RetireUser(const std::string& user, IfUnknown if_unknown) {
+  return detail::RetireUser(*surveyor_, user, if_unknown);
 }
 
 Result<AdminClient::Moves> AdminClient::Move(const ReplicaMove& move) {

@@ -112,7 +112,10 @@ int TlsSession::VerifyNotRetired(int is_valid, X509_STORE_CTX* check) {
   const auto* ssl =
       static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
   const std::optional<Certified> who = CertifiedBy(*X509_STORE_CTX_get0_cert(check));
-  if (!who || !SessionOf(SSL_get_rbio(ssl)).tls_->retired()->Has(*who)) return 1;
+  if (!who) return 1;
+  const detail::RetiredNames& retired = *SessionOf(SSL_get_rbio(ssl)).tls_->retired();
+  retired.NoteSeen(*who);
+  if (!retired.Has(*who)) return 1;
   X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
   return 0;
 }

@@ -157,7 +157,9 @@ class Fleet final : public Hosts {
       return StatusOf(client);
     };
     return {Doing("retire user",
-                  [](AdminClient& admin) { return StatusOf(admin.RetireUser(kLeaver)); }),
+                  [](AdminClient& admin) {
+                    return StatusOf(admin.RetireUser(kLeaver, AdminClient::IfUnknown::kRetire));
+                  }),
             {"a visit of that user", visit}};
   }
 

@@ -98,13 +98,35 @@ Status CheckIsBeyondHope(const Surveyor& surveyor, const Survey& survey, const s
   return Status::Ok();
 }
 
-// Those that answer get it first, since a key may be in the wrong hands.
-Status TellAllOfRetirement(const Surveyor& surveyor, const Survey& survey, const Register& news,
-                           const std::string& leaving_host) {
+Status CheckNamesAllGroups(const Survey& survey) {
   for (const HostInfo& host : survey.hosts) {
     if (host.hidden > 0)
       return {ErrorCode::kNotPermitted, "retiring takes a certificate that names all groups"};
   }
+  return Status::Ok();
+}
+
+// Without this, a misspelled name would be retired while the real one keeps its rights.
+Status CheckIsSeen(const Surveyor& surveyor, const Survey& survey, const HasSeenName& asked) {
+  std::string unasked;
+  for (const HostInfo& host : survey.hosts) {
+    if (host.is_retired || host.is_gone) continue;
+    const auto seen = host.trouble.ok() ? surveyor.QuickLinkTo(host)->Ask({.body = asked})
+                                        : Result<HostInfo>(host.trouble);
+    if (seen) return Status::Ok();
+    if (seen.error().code() != ErrorCode::kNotFound)
+      unasked = " (" + host.address + " cannot tell: " + seen.error().message() + ")";
+  }
+  return Status(ErrorCode::kInvalidArgument,
+                std::string("no host has seen a ") + (asked.is_host ? "host " : "user ") +
+                    asked.name + " since its start" + unasked +
+                    ", so nothing was retired. If the name is spelled right, add --even-if-unknown")
+      .WithoutEffect();
+}
+
+// Those that answer get it first, since a key may be in the wrong hands.
+Status TellAllOfRetirement(const Surveyor& surveyor, const Survey& survey, const Register& news,
+                           const std::string& leaving_host) {
   if (Status told = surveyor.Publish(survey, news); !told.ok()) return told;
   for (const HostInfo& host : survey.hosts) {
     if (host.is_retired || host.is_gone || KeepsRegister(host) ||
@@ -215,7 +237,8 @@ Result<GroupNames> AbandonGroup(const Surveyor& surveyor, const std::string& gro
   return ending.groups;
 }
 
-Result<std::string> RetireHost(const Surveyor& surveyor, const std::string& host) {
+Result<std::string> RetireHost(const Surveyor& surveyor, const std::string& host,
+                               AdminClient::IfUnknown if_unknown) {
   if (Status named = CheckIsCertifiable(host); !named.ok()) return named;
   const Result<Survey> survey = surveyor.TakeUntil([&](const Survey& found) -> Status {
     for (const auto& [name, group] : found.groups) {
@@ -240,25 +263,31 @@ Result<std::string> RetireHost(const Surveyor& surveyor, const std::string& host
     return Status::Ok();
   });
   if (!survey) return survey.error();
-  if (!CheckKnown(*survey, host).ok())
-    surveyor.Say(Severity::kWarning,
-                 "no group remembers a host " + host + ": check that you have spelled it right");
+  if (Status may = CheckNamesAllGroups(*survey); !may.ok()) return may;
+  if (if_unknown == AdminClient::IfUnknown::kRefuse && !CheckKnown(*survey, host).ok()) {
+    if (Status seen = CheckIsSeen(surveyor, *survey, {.name = host, .is_host = true}); !seen.ok())
+      return seen;
+  }
   Register news;
   news.RetireHost(host);
   if (Status told = TellAllOfRetirement(surveyor, *survey, news, host); !told.ok()) return told;
   return "host " + host + " is retired, and its name cannot be used again";
 }
 
-Result<std::string> RetireUser(const Surveyor& surveyor, const std::string& user) {
+Result<std::string> RetireUser(const Surveyor& surveyor, const std::string& user,
+                               AdminClient::IfUnknown if_unknown) {
   if (Status named = CheckIsCertifiable(user); !named.ok()) return named;
   if (user == kAdminUser)
     return Status(ErrorCode::kConflict,
                   "nobody else could administer the hosts: replace the authority instead");
   if (!surveyor.has_tls())
     return Status(ErrorCode::kConflict, "without TLS the hosts know no users");
-  const Result<Survey> survey =
-      surveyor.TakeUntil([](const Survey& /*any*/) { return Status::Ok(); });
+  const Result<Survey> survey = surveyor.TakeUntil(CheckNamesAllGroups);
   if (!survey) return survey.error();
+  if (if_unknown == AdminClient::IfUnknown::kRefuse &&
+      !survey->known.retired_users().contains(user)) {
+    if (Status seen = CheckIsSeen(surveyor, *survey, {.name = user}); !seen.ok()) return seen;
+  }
   Register news;
   news.RetireUser(user);
   if (Status told = TellAllOfRetirement(surveyor, *survey, news, ""); !told.ok()) return told;

@@ -15,8 +15,10 @@ Result<AdminClient::Names> DeleteGroups(const Surveyor& surveyor, const AdminCli
                                         const std::string& instance);
 Result<AdminClient::Names> AbandonGroup(const Surveyor& surveyor, const std::string& group,
                                         AdminClient::Loss loss);
-Result<std::string> RetireHost(const Surveyor& surveyor, const std::string& host);
-Result<std::string> RetireUser(const Surveyor& surveyor, const std::string& user);
+Result<std::string> RetireHost(const Surveyor& surveyor, const std::string& host,
+                               AdminClient::IfUnknown if_unknown);
+Result<std::string> RetireUser(const Surveyor& surveyor, const std::string& user,
+                               AdminClient::IfUnknown if_unknown);
 
 // Each host with a replica of that name can set it aside.
 Status CheckCanEnd(const Survey& survey, const std::string& group);

@@ -43,6 +43,7 @@ class HostNetwork {
   [[nodiscard]] std::optional<net::ListenerOptions> OwnListenerOptions();
   // Says why no administrator can reach the host, or nothing. It may outlive this object.
   [[nodiscard]] std::function<std::string()> ObstacleOfHost() const;
+  [[nodiscard]] const net::detail::RetiredNames& names() const { return *retired_; }
   // For how many groups on trunks MakeRoomFor would say ok.
   [[nodiscard]] std::size_t GroupsMax() const;
   // Sets the descriptors of so many groups aside, or says kOverloaded.

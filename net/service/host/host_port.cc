@@ -6,6 +6,7 @@
 
 #include "net/service/certificates.h"
 #include "net/service/protocol.h"
+#include "net/tls/retired.h"
 
 namespace paxos::service::detail {
 namespace {
@@ -55,7 +56,9 @@ class HostPort::Visitor final : public net::detail::ClientListener::Client {
     if (Status may = CheckIsAdmin(); !may.ok()) return may;
     if (!request)
       return {ErrorCode::kInvalidArgument, "this host does not know that request: upgrade it"};
-    if (exchanges || std::holds_alternative<ClaimHost>(request->body)) return Status::Ok();
+    if (exchanges || std::holds_alternative<ClaimHost>(request->body) ||
+        std::holds_alternative<HasSeenName>(request->body))
+      return Status::Ok();
     const bool only_reads = std::holds_alternative<DescribeHost>(request->body);
     if (only_reads && request->group.empty()) return Status::Ok();
     if (Status named = CheckGroupName(request->group); !named.ok()) return named;
@@ -84,6 +87,12 @@ class HostPort::Visitor final : public net::detail::ClientListener::Client {
     owner_.Exchange(*this, request);
   }
   void On(const std::string& /*group*/, const ClaimHost& claim) { owner_.Claim(*this, claim); }
+  void On(const std::string& /*group*/, const HasSeenName& asked) {
+    using enum net::Certified::Role;
+    const bool has_seen =
+        owner_.host_.network.names().HasSeen(asked.is_host ? kServer : kClient, asked.name);
+    Answer(has_seen ? Status::Ok() : Status(ErrorCode::kNotFound, "it has not seen that name"));
+  }
   void On(const std::string& group, const auto& order) { owner_.Order(*this, group, order); }
 
   Status MayBackUp(const paxos::detail::BackupRequest& /*request*/) override {

@@ -101,10 +101,19 @@ struct Readdress {
   friend PAXOS_SERIALIZE(Readdress, moved);
 };
 
+// ---- Hosts of release 0.6 refuse this.
+// kNotFound: since its start, the host has seen no certificate with that name.
+struct HasSeenName {
+  std::string name{};
+  bool is_host = false;  // otherwise a user
+  friend PAXOS_SERIALIZE(HasSeenName, name, is_host);
+};
+
 struct HostRequest {
   std::string group{};
   std::variant<DescribeHost, FoundReplica, JoinReplica, SetReplicaAside, EraseSetAside,
-               ExchangeRegisters, ClaimHost, SendBackup, FoundInstance, UndoFounding, Readdress>
+               ExchangeRegisters, ClaimHost, SendBackup, FoundInstance, UndoFounding, Readdress,
+               HasSeenName>
       body{};
   friend PAXOS_SERIALIZE(HostRequest, group, body);
 };

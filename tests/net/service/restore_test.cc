@@ -452,6 +452,20 @@ TEST_F(RestoreTest, ARetiredUserIsShutOutAlsoByAHostThatWasDown) {
   EXPECT_EQ(Count("one"), "1");
 }
 
+TEST_F(RestoreTest, ANameThatNoHostHasSeenIsRetiredOnlyOnRequest) {
+  UseTls();
+  Create({"one"}, "a");
+  ClientOptions shop = ClientFor("one");
+  shop.tls = Certify("", Holder::kUser, "shop");
+  ASSERT_TRUE((*Client::Make(shop))->Ask("sum").get());
+  EXPECT_TRUE(Says(MessageOf(Admin()->RetireUser("shpo")), "no host has seen a user shpo"));
+  EXPECT_TRUE(Says(MessageOf(Admin()->RetireHost("shop")), "no host has seen a host shop"));
+  EXPECT_EQ(Admin()->TakeSurvey()->known.OnlyRetired(), detail::Register{});
+  EXPECT_EQ(MessageOf(Admin()->RetireUser("shop")), "no error");
+  EXPECT_EQ(MessageOf(Admin()->RetireUser("idle", AdminClient::IfUnknown::kRetire)), "no error");
+  EXPECT_EQ(MessageOf(Admin()->RetireUser("idle")), "no error");
+}
+
 TEST_F(RestoreTest, ARetiredHostJoinsNothingEvenAfterARestore) {
   UseTls();
   Create({"one"}, "ab");
@@ -461,7 +475,7 @@ TEST_F(RestoreTest, ARetiredHostJoinsNothingEvenAfterARestore) {
   ASSERT_EQ(MessageOf(Admin()->RetireHost("b")), "no error");
   EXPECT_TRUE(Says(MessageOf(Admin()->Move({"one", "", "b"})), "is retired"));
   EXPECT_EQ(Admin()->Erase("b").value_or(Names{}), Names{"one"});
-  ASSERT_EQ(MessageOf(Admin()->RetireUser("shop")), "no error");
+  ASSERT_EQ(MessageOf(Admin()->RetireUser("shop", AdminClient::IfUnknown::kRetire)), "no error");
   BackUp();
   Lose("ac");
   ASSERT_EQ(MessageOf(Admin()->Restore({Backups()})), "no error");
