@@ -88,6 +88,7 @@ bool Connection::HasRights() const { return session_ && gateway_.RightsOf(caller
 void Connection::OnBytes(std::string_view bytes) {
   waiting_.erase(0, std::exchange(served_, 0));
   waiting_ += bytes;
+  bytes_received_ += bytes.size();
   if (session_) session_->Hear();
   ServeWaiting();
 }
@@ -204,16 +205,38 @@ void Connection::Serve(std::string_view frame) {
     case Op::kWhoAmI:
       WriteIdentities(out, caller_);
       return Reply({});
+    case Op::kExists:
+    case Op::kGetData:
+    case Op::kGetChildren:
+    case Op::kGetChildren2:
+    case Op::kCountDescendants:
+    case Op::kGetAcl:
+    case Op::kMultiRead:
+    case Op::kGetEphemerals:
+      return ReadOnceCurrent(op, frame.substr(kRequestHeaderBytes));
     default:
-      if (!IsLongRead(op, frame.substr(kRequestHeaderBytes), gateway_.feed()))
-        return ServeRead(op, in);
-      Yield(Work::kLong, [this, op, fields = std::string(frame.substr(kRequestHeaderBytes))] {
-        ServeRead(op, Reader(fields));
-      });
+      return ReadNow(op, frame.substr(kRequestHeaderBytes));
   }
 }
 
 // ---- requests -------------------------------------------------------------------------------
+
+// One catch-up serves all reads that had come when it began, so a pipeline waits only once. A
+// client without rights may not ask the leader, and is shown no node.
+void Connection::ReadOnceCurrent(Op op, std::string_view fields) {
+  const std::uint64_t request_end = bytes_received_ - (waiting_.size() - served_);
+  if (request_end <= bytes_before_catch_up_ || !HasRights()) return ReadNow(op, fields);
+  CatchUp(GetTotals{}, [this, op, kept = std::string(fields),
+                        received = bytes_received_](const ReadResult& /*read*/) {
+    bytes_before_catch_up_ = received;
+    ReadNow(op, kept);
+  });
+}
+
+void Connection::ReadNow(Op op, std::string_view fields) {
+  if (!IsLongRead(op, fields, gateway_.feed())) return ServeRead(op, Reader(fields));
+  Yield(Work::kLong, [this, op, kept = std::string(fields)] { ServeRead(op, Reader(kept)); });
+}
 
 void Connection::ServeRead(Op op, Reader in) {
   commons_.watches.Look();

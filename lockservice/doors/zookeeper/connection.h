@@ -2,7 +2,8 @@
 // that ZooKeeper promises [S35]:
 //
 //  - A request begins when the one before it is answered.
-//  - A write or a sync is answered once this server has applied it, so reads can be local.
+//  - A write or a sync is answered once this server has applied it.
+//  - A read is answered once this server has applied all that was done before the read came [R1].
 //  - A notification comes before any reply that shows its change, and after the reply that has set
 //    its watch.
 //  - After a write whose outcome is unknown, the connection is closed.
@@ -83,6 +84,8 @@ class Connection final : public DoorConnection,
   void Serve(std::string_view frame);
 
   // ---- requests
+  void ReadOnceCurrent(Op op, std::string_view fields);
+  void ReadNow(Op op, std::string_view fields);
   void ServeRead(Op op, Reader in);
   void Write(Op op, Reader& in);
   void OnEdited(const paxos::Result<OperationReply>& reply, paxos::Instant sent);
@@ -122,6 +125,8 @@ class Connection final : public DoorConnection,
 
   std::string waiting_;
   std::size_t served_ = 0;  // of `waiting_`
+  std::uint64_t bytes_received_ = 0;
+  std::uint64_t bytes_before_catch_up_ = 0;  // received before the last completed catch-up began
   bool is_paused_ = false;
   bool is_stopping_ = false;
   std::string held_;  // frames that leave once the session is vouched for

@@ -17,7 +17,7 @@ constexpr std::chrono::milliseconds kCatchUpEvery{2};
 }  // namespace
 
 Freshness GivenFreshness(Parameters& given) {
-  constexpr std::array<std::string_view, 3> kWords{"best", "linearizable", "stale"};
+  constexpr std::array<std::string_view, 3> kWords{"linearizable", "best", "stale"};
   const std::optional<std::size_t> word = given.Choice("consistency", kWords);
   const auto consistency = static_cast<Consistency>(word.value_or(0));
   const std::optional<std::chrono::milliseconds> max_age = given.Duration("max_age");

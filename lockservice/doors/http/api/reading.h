@@ -12,9 +12,10 @@
 
 namespace lockservice::doors::http {
 
-enum class Consistency : std::uint8_t { kBest, kLinearizable, kStale };
+// kBest is linearizable if the cluster confirms it soon, and stale otherwise.
+enum class Consistency : std::uint8_t { kLinearizable, kBest, kStale };
 struct Freshness {
-  Consistency consistency = Consistency::kBest;
+  Consistency consistency = Consistency::kLinearizable;
   // Only with kStale: the read is linearizable unless the state is known to be younger (S23).
   std::optional<paxos::Duration> max_age{};
 };

@@ -36,15 +36,20 @@ TEST_F(HttpLookingTest, ShowsADeadlock) {
   EXPECT_EQ(JsonColumn(Get("lock?name=a"), "deadlock", "name"), "a b");
 }
 
-TEST_F(HttpLookingTest, IsStaleWithoutAQuorumUnlessThatIsRefused) {
+TEST_F(HttpLookingTest, FailsWithoutAQuorumUnlessAStaleReadIsAskedFor) {
   Hold("name=a");
   EXPECT_EQ(JsonAt(Get("locks"), "/read/consistency"), "linearizable");
   rig.gateway.failure = {paxos::ErrorCode::kUnavailable, "no leader"};
-  for (const std::string call : {"lock?name=a", "queue?name=a", "locks?", "history?"}) {
-    EXPECT_EQ(JsonAt(Get(call), "/read/consistency"), "stale") << call;
+  for (const std::string call :
+       {"lock?name=a", "queue?name=a", "locks?", "history?", "election?name=a", "session?id=1"}) {
+    EXPECT_EQ(Get(call).status, 503) << call;
     EXPECT_EQ(Get(call + "&consistency=linearizable").status, 503) << call;
   }
-  EXPECT_EQ(Names(""), "a");
+  for (const std::string call : {"lock?name=a", "queue?name=a", "locks?", "history?"}) {
+    for (const char* less : {"&consistency=best", "&consistency=stale"})
+      EXPECT_EQ(JsonAt(Get(call + less), "/read/consistency"), "stale") << call << less;
+  }
+  EXPECT_EQ(Names("consistency=best"), "a");
   EXPECT_EQ(Get("check?name=a&token=1").status, 503);
 }
 

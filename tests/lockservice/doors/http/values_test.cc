@@ -98,12 +98,12 @@ TEST_F(HttpValuesTest, APageEndsWhenItsJsonIsLarge) {
   EXPECT_EQ(JsonAt(Get("values"), "/next"), "b");
 }
 
-TEST_F(HttpValuesTest, ReadsWithoutAQuorumUnlessToldNotTo) {
+TEST_F(HttpValuesTest, ReadsWithoutAQuorumOnlyIfToldTo) {
   Put("name=a&value=1");
   rig.gateway.failure = {paxos::ErrorCode::kUnavailable, "no leader"};
   for (const std::string call : {"value?name=a", "values?prefix=a", "keys?prefix=a"}) {
-    EXPECT_EQ(JsonAt(Get(call), "/read/consistency"), "stale");
-    EXPECT_EQ(Get(call + "&consistency=linearizable").status, 503);
+    EXPECT_EQ(JsonAt(Get(call + "&consistency=best"), "/read/consistency"), "stale");
+    EXPECT_EQ(Get(call).status, 503);
   }
   EXPECT_EQ(Post("put", "name=a&value=2").status, 503);
 }

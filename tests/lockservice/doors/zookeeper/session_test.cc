@@ -101,6 +101,23 @@ TEST_F(ZooKeeperSessionTest, ACloseEndsItsNodes) {
   EXPECT_EQ(other.Ask(Exists("/a")).code, Code::kNoNode);
 }
 
+TEST_F(ZooKeeperSessionTest, R1_NoReadIsAnsweredWithoutAQuorum) {
+  one.Ask(Create("/a"));
+  EXPECT_EQ(one.Ask(Exists("/a")).code, Code::kOk);
+  rig.gateway.failure = {paxos::ErrorCode::kUnavailable, "no leader"};
+  EXPECT_EQ(one.Ask(Exists("/a")).xid, 0);
+  EXPECT_EQ(other.Ask(GetChildren("/")).xid, 0);
+  EXPECT_TRUE(one.stream.is_closed && other.stream.is_closed);
+}
+
+TEST_F(ZooKeeperSessionTest, R1_ReadsShareAConfirmationOnlyIfTheyCameBeforeItBegan) {
+  const std::uint64_t before = rig.gateway.counted.reads;
+  for (int i = 0; i < 5; ++i) one.Send(Exists("/a"));
+  rig.gateway.Deliver();
+  for (int i = 0; i < 5; ++i) EXPECT_EQ(one.Take().code, Code::kNoNode);
+  EXPECT_EQ(rig.gateway.counted.reads - before, 2U);  // for the first, and for the other four
+}
+
 TEST_F(ZooKeeperSessionTest, AnUnknownOutcomeClosesTheConnectionAndOverloadDoesNot) {
   rig.gateway.failure = {paxos::ErrorCode::kOverloaded, "too many"};
   EXPECT_EQ(one.Ask(Create("/a")).code, Code::kTryAgain);
@@ -133,6 +150,7 @@ TEST_F(ZooKeeperSessionTest, RequestsAreServedInOrderHoweverTheirBytesCome) {
 TEST_F(ZooKeeperSessionTest, AClientThatDoesNotReadIsHeldBack) {
   one.Ask(Create("/a", std::string(kValueBytesMax, 'x')));
   for (int i = 0; i < 1000; ++i) one.Send(GetData("/a"));
+  rig.gateway.Deliver();
   EXPECT_LT(one.stream.queue.size(), Connection::kUnsentBytesMax + 2 * kValueBytesMax);
   EXPECT_TRUE(one.stream.is_paused);
   while (!one.stream.queue.empty()) one.Drain();

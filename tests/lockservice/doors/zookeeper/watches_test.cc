@@ -42,18 +42,28 @@ TEST_F(ZooKeeperWatchesTest, LastingWatchesStayUntilTheyAreRemoved) {
   EXPECT_EQ(other.TakeEvents(), Texts{});
 }
 
+// Leaves `read` confirmed, but not served until the client drains its stream.
+void HoldBack(DoorRig& rig, DoorRig::Client& client, const std::string& read) {
+  client.Ask(Create("/big", std::string(kValueBytesMax, 'x')));
+  for (int i = 0; i < 2; ++i) client.Send(GetData("/big"));
+  client.Send(read);
+  rig.gateway.Deliver();
+}
+
 TEST_F(ZooKeeperWatchesTest, S35_ANotificationComesBeforeAReplyThatShowsItsChange) {
   one.Ask(Exists("/a", Watching::kYes));
+  HoldBack(rig, one, Exists("/a"));
   other.Send(Create("/a"));
-  one.Send(Exists("/a"));
+  one.Drain();
   EXPECT_EQ(one.Take().code, Code::kOk);
   EXPECT_EQ(one.events, Texts{"created /a"});
 }
 
 TEST_F(ZooKeeperWatchesTest, S35_ANewWatchDoesNotTellOfAChangeThatItsReplyShows) {
   one.Ask(Exists("/elsewhere", Watching::kYes));
+  HoldBack(rig, one, Exists("/a", Watching::kYes));
   other.Send(Create("/a"));
-  one.Send(Exists("/a", Watching::kYes));
+  one.Drain();
   EXPECT_EQ(one.Take().code, Code::kOk);
   EXPECT_EQ(one.TakeEvents(), Texts{});
 }
