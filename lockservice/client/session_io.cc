@@ -17,6 +17,9 @@ using paxos::Status;
 
 namespace {
 
+constexpr std::string_view kNeedsAtOnce =
+    "a holder has no TTL, and would go on trusting the lock; set at_once if that holder is dead";
+
 auto Opening(const SessionOptions& options) {
   return [ttl = options.ttl, patience = options.patience](Client& client, Instant now) {
     return client.Open(now, ttl, patience);
@@ -98,10 +101,12 @@ void Session::StartBreak(lockservice::Break breaking, const WaitOptions& wait,
                          OnEnd<paxos::Result<std::uint32_t>> on_end) {
   const auto read = [what = "break " +
                             breaking.name](CallResult result) -> paxos::Result<std::uint32_t> {
-    const bool is_counter = std::holds_alternative<Denied>(result);
+    const auto* denied = std::get_if<Denied>(&result);
+    std::string why;
+    if (denied != nullptr)
+      why = denied->why == Denial::kBusy ? kNeedsAtOnce : detail::kCounterIsNotBroken;
     const Deniable<Released> released = ReplyAs<Released>(std::move(result));
-    if (is_counter)
-      return released.error().WithMessage(what + ": " + std::string(detail::kCounterIsNotBroken));
+    if (!why.empty()) return released.error().WithMessage(what + ": " + why);
     if (!released.has_value()) return released.error().Annotate(what);
     return released->count;
   };

@@ -7,6 +7,7 @@
 #include "lockservice/objects/keys/recipes.h"
 #include "lockservice/objects/leases/lease_actions.h"
 #include "lockservice/objects/lock_table_parts.h"
+#include "paxos/levels.h"
 
 namespace lockservice {
 namespace {
@@ -27,6 +28,20 @@ constexpr std::uint32_t kHoldersSection = 5;
 constexpr std::uint32_t kContendersSection = 6;
 constexpr std::uint32_t kExcusesSection = 7;
 constexpr std::uint32_t kPastsSection = 8;
+
+// [S19] The client of such a lease never renews, so no wait makes it stop trusting its lock.
+bool HitsEndlessLease(const LockTableParts& table, const Break& breaking,
+                      const std::set<Token>& readers) {
+  for (const auto* hold : table.locks.Look(breaking.name).holds()) {
+    const Token token = hold->holder.token;
+    const bool is_meant =
+        breaking.token == Token{} || token == breaking.token || readers.contains(token);
+    if (!is_meant || !hold->HasSession() || hold->state == HoldState::kReserved) continue;
+    const auto lease = table.leases.all().find(hold->holder.session);
+    if (lease != table.leases.all().end() && lease->second.ttl == kEndless) return true;
+  }
+  return false;
+}
 
 // One function for each operation. None: the call waits.
 struct Execute {
@@ -68,6 +83,9 @@ struct Execute {
     if (names_none && call.levels.machine >= kContendersLevel)  // [U1]
       readers = detail::WorkersAt(table.values.keys(), breaking.name);
     readers.erase(breaking.token);
+    if (!breaking.at_once && call.levels.core >= paxos::kTermsLevel &&  // [U1]
+        HitsEndlessLease(table, breaking, readers))
+      return table.locks.Deny(Denial::kBusy, breaking.name);
     table.leases.BeforeBreak(breaking);
     OperationReply reply = table.locks.Apply(breaking);
     for (const Token token : readers) {

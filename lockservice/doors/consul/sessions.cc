@@ -159,7 +159,8 @@ void CreateSession(const Call& call, const std::string& /*rest*/) {
           call.exchange().context().warn(
               "a Consul client has created a session without a TTL. There are no health checks "
               "here, so "
-              "if the client dies, its locks stay held until `lockctl break`; give sessions a TTL");
+              "if the client dies, its locks stay held until `lockctl break --now`; give sessions "
+              "a TTL");
         }
         call.Reply(
             {.body = http::JsonObject().Text("ID", SessionUuid{nonce, lease}.Text()).Close()});

@@ -187,7 +187,7 @@ void Commands::Answer(const LockRequest& request, const LockOutcome& outcome) {
   if (outcome.is_done && request.verb == Verb::kTry && request.ttl == kEndless) {
     client_.commons.context.warn(
         "a Redis client took a lock without a TTL. If it dies before it sets one, the lock stays "
-        "until `lockctl break`; use SET with NX and PX");
+        "until `lockctl break --now`; use SET with NX and PX");
   }
   client_.was_overloaded = outcome.failure.code() == paxos::ErrorCode::kOverloaded;
   for (const auto& [name, reading] : ReadingsIn(request, outcome, *client_.caller))

@@ -22,14 +22,15 @@ constexpr CommandHelp kBreakHelp = {
 those sessions have ended, so it never has two holders. Their other session locks end too. A durable
 lock that no session uses, a lock-delay and a min-hold end at once. Every grant is broken on all of
 its names, so a break of db also breaks each grant that was taken with --tree below db.
-A lock that was taken through a door is free when its TTL is over. Without a TTL it is free at once,
-as with --now. In a recipe of etcd or ZooKeeper, the waiters keep their places. If the recipe is
-unknown, only its oldest contender is broken.)",
+A lock that was taken through a door is free when its TTL is over. Without a TTL it needs --now,
+since its holder would go on trusting it. In a recipe of etcd or ZooKeeper, the waiters keep their
+places. If the recipe is unknown, only its oldest contender is broken.)",
     .examples = R"(lockctl break --reason "hangs since Monday" jobs/nightly
 lockctl break --reason "host is switched off" --token 17 --now jobs/nightly)",
     .exit_codes =
-        "0 broken; 1 it is not held, or not with --token; 64 usage; 69 no server answers; 75 try "
-        "later",
+        "0 broken; 1 it is not held, or not with --token, or it needs --now; 64 usage; 69 no "
+        "server "
+        "answers; 75 try later",
 };
 
 constexpr paxos::Duration kLookBeforeBreak = std::chrono::seconds{2};
@@ -48,10 +49,10 @@ std::set<Token> BrokenGrants(Cluster& cluster, paxos::SessionId session, const B
   return tokens;
 }
 
-// The holds of leases just before the break, since one without a TTL is gone after it.
+// The holds of leases just before the break.
 struct LeasedHolds {
-  std::vector<HoldView> endless{};
   std::vector<HoldView> timed{};
+  bool has_endless = false;
   bool spares_others = false;  // other holds or contenders of the lock stay
   bool names_waiter = false;   // --token can only be that of a recipe's waiter
 };
@@ -73,8 +74,13 @@ LeasedHolds PeekAtLeasedHolds(Cluster& cluster, const Break& breaking) {
   leased.spares_others |= std::erase_if(holds, is_spared) > 0;
   const SeenLeases leases = PeekAtLeases(cluster, holds);
   for (const HoldView& hold : holds) {
-    if (const auto lease = leases.find(hold.holder.session); lease != leases.end())
-      (lease->second.ttl == kEndless ? leased.endless : leased.timed).push_back(hold);
+    const auto lease = leases.find(hold.holder.session);
+    if (lease == leases.end()) continue;
+    if (lease->second.ttl != kEndless) {
+      leased.timed.push_back(hold);
+    } else if (!is_recipe) {  // of a recipe's contenders, only the servers know whom a break hits
+      leased.has_endless = true;
+    }
   }
   return leased;
 }
@@ -82,7 +88,6 @@ LeasedHolds PeekAtLeasedHolds(Cluster& cluster, const Break& breaking) {
 // What becomes of the broken holds.
 struct Aftermath {
   std::size_t pending = 0;                 // holds that are still to end
-  bool has_ended_lease = false;            // one without a TTL
   std::optional<paxos::Duration> left{};   // until the last one ends, if all are of leases
   std::chrono::milliseconds lock_delay{};  // the longest of the leases
 };
@@ -91,13 +96,10 @@ Aftermath AftermathOf(Cluster& cluster, LeasedHolds leased, const std::set<Token
                       std::size_t pending) {
   // The lock may have changed hands between the look and the break.
   const auto was_missed = [&](const HoldView& hold) { return !grants.contains(hold.holder.token); };
-  std::erase_if(leased.endless, was_missed);
   std::erase_if(leased.timed, was_missed);
-  Aftermath after{pending - std::min(pending, leased.endless.size()), !leased.endless.empty()};
-  for (const auto* holds : {&leased.endless, &leased.timed}) {
-    for (const HoldView& hold : *holds)
-      after.lock_delay = std::max(after.lock_delay, hold.terms.lock_delay);
-  }
+  Aftermath after{pending};
+  for (const HoldView& hold : leased.timed)
+    after.lock_delay = std::max(after.lock_delay, hold.terms.lock_delay);
   if (leased.timed.size() != after.pending) return after;
   // Asked again, since a renewal may have come before the break.
   const SeenLeases leases = PeekAtLeases(cluster, leased.timed);
@@ -124,7 +126,7 @@ std::string HumanAftermath(const Aftermath& after, bool spares_others) {
   }
   if (after.pending > 0)
     return "; it passes on after the end of " + Counted(after.pending, "session");
-  return after.has_ended_lease ? ends + "at once, since it had no TTL" + delay : "";
+  return "";
 }
 
 int ReportBroken(Cluster& cluster, paxos::SessionId session, const Break& breaking,
@@ -132,7 +134,7 @@ int ReportBroken(Cluster& cluster, paxos::SessionId session, const Break& breaki
   const std::set<Token> tokens = BrokenGrants(cluster, session, breaking);
   const std::size_t grants = tokens.size();
   const Aftermath after = AftermathOf(cluster, leased, tokens, pending);
-  if (breaking.at_once || after.has_ended_lease)
+  if (breaking.at_once)
     Say(std::string("warning: until the ") + (leased.names_waiter ? "waiter" : "old holder") +
         " hears of it, two may believe that they hold " + Printable(breaking.name) +
         "; only a guard refuses the old token");
@@ -162,6 +164,13 @@ int ReportUnbroken(Cluster& cluster, const Break& breaking) {
                                        HumanHolds(*lock.view, lock.log_time));
 }
 
+int RefuseWithoutNow(const Break& breaking) {
+  return Fail(ExitCode::kConflict,
+              Printable(breaking.name) +
+                  " is not broken: a holder has no TTL, and would go on trusting the lock. Add "
+                  "--now if that holder is dead, or if a guard refuses its token");
+}
+
 int BreakLock(const Settings& settings, const Break& breaking) {
   if (breaking.reason.empty())
     return Fail(ExitCode::kUsage,
@@ -173,10 +182,16 @@ int BreakLock(const Settings& settings, const Break& breaking) {
   if (!cluster.Open(AcquireFlags{}.ttl, settings.patience, &exit_code)) return exit_code;
   const paxos::SessionId session = *cluster.client().session();
   const LeasedHolds leased = PeekAtLeasedHolds(cluster, breaking);
+  if (leased.has_endless) {  // the servers refuse it too, but only once all are upgraded
+    CloseSession(cluster);
+    return RefuseWithoutNow(breaking);
+  }
   const CallResult result = cluster.Call(breaking);
   CloseSession(cluster);
   if (const auto* error = std::get_if<CallError>(&result)) return cluster.Explain(*error);
-  if (std::holds_alternative<Denied>(result))
+  const auto* denied = std::get_if<Denied>(&result);
+  if (denied != nullptr && denied->why == Denial::kBusy) return RefuseWithoutNow(breaking);
+  if (denied != nullptr)
     return Fail(ExitCode::kConflict,
                 Printable(breaking.name) + ": " + std::string(detail::kCounterIsNotBroken));
   const auto* released = std::get_if<Released>(&result);

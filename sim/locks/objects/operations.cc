@@ -137,7 +137,7 @@ std::optional<lockservice::Break> ObjectOperations::TidyUp() {
     const bool is_endless = lease != spec_.leases().end() && hold.IsGranted() &&
                             lease->second.ttl == lockservice::kEndless;
     if ((hold.state == lockservice::HoldState::kLeft || is_endless) && In16(1))
-      return lockservice::Break{hold.claim.name, "left", hold.holder.token};
+      return lockservice::Break{hold.claim.name, "left", hold.holder.token, is_endless};
   }
   return std::nullopt;
 }

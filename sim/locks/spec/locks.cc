@@ -69,8 +69,19 @@ std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
     };
     const bool insists = breaking->at_once && breaking->token != Token{};
     const bool is_refused = !insists && std::ranges::any_of(HoldsOn(breaking->name), is_counter);
-    if (!is_refused) MarkIfBrokenAtOnce(*breaking);
-    reply = is_refused ? Reply(Deny(Denial::kWriteLocked, breaking->name)) : Do(*breaking);
+    const auto is_endless = [this](const Hold* hold) {
+      const auto lease = leases_.find(hold->holder.session);
+      return hold->owner() && lease != leases_.end() && lease->second.ttl == lockservice::kEndless;
+    };
+    if (is_refused) {
+      reply = Deny(Denial::kWriteLocked, breaking->name);
+    } else if (!breaking->at_once && now_.levels.core >= 11 &&
+               std::ranges::any_of(HitBy(*breaking), is_endless)) {
+      reply = Deny(Denial::kBusy, breaking->name);  // S19
+    } else {
+      MarkIfBrokenAtOnce(*breaking);
+      reply = Do(*breaking);
+    }
     EndBrokenLeases();
   } else if (const auto* lease = std::get_if<lockservice::LeaseCall>(&operation)) {
     reply = Do(call, *lease);

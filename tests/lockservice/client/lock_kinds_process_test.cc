@@ -173,6 +173,18 @@ TEST_F(LockKindsTest, S19_ABrokenLockPassesOnOnlyAfterItsHolderStoppedBelieving)
   EXPECT_EQ(bob->Break({"free", "it hangs"}).error().code(), ErrorCode::kInvalidArgument);
 }
 
+TEST_F(LockKindsTest, S19_ALockWithoutATtlIsBrokenOnlyAtOnce) {
+  const Take take{.claims = {{"a"}}, .queueing = Queueing::kTry};
+  ASSERT_TRUE(ReplyAs<Leased>(ann->Call(LeaseCall{.action = OpenLease{.take = take}})));
+  const auto refused = bob->Break({"a", "it hangs"});
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code(), ErrorCode::kConflict);
+  EXPECT_NE(refused.error().message().find("at_once"), std::string::npos);
+  EXPECT_FALSE(IsFree("a"));
+  EXPECT_EQ(*bob->Break({.name = "a", .reason = "it hangs", .at_once = true}), 0U);
+  EXPECT_TRUE(IsFree("a"));
+}
+
 TEST_F(LockKindsTest, S19_AMutexThatIsBrokenAtOnceLetsNoSecondThreadIn) {
   DistributedMutex mutex(*ann, "a");
   const std::scoped_lock held(mutex);

@@ -104,8 +104,9 @@ TEST_F(ReleasedLeasesTest, MachineLevel3OpensWholeAndGoesOn) {
   EXPECT_EQ(holder("year").at("token"), 2);
   EXPECT_EQ(holder("later").at("note"), "behind the snapshot");
   EXPECT_EQ(Ctl(endpoint, {"run", "freed", "-c", "echo $LOCK_TOKEN"}), "4\n");
-  // Only an endless lease ends at once when it is broken.
-  Ctl(endpoint, {"break", "--reason", "test", "forever"});
+  const auto forever = boost::json::parse(Ctl(endpoint, {"-o", "json", "get", "forever"}));
+  EXPECT_TRUE(forever.at("holds").at(0).at("ttl_ms").is_null());
+  Ctl(endpoint, {"break", "--now", "--reason", "test", "forever"});
   EXPECT_EQ(Ctl(endpoint, {"run", "forever", "-c", "echo $LOCK_TOKEN"}), "5\n");
   StopServer();
 }

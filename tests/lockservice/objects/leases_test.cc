@@ -98,7 +98,19 @@ TEST_F(LeasesTest, S32_ABrokenOneCanBeFreedAndClosed) {
   EXPECT_EQ(Act(CloseLease{lease}), "leased");
 }
 
-TEST_F(LeasesTest, S32_ABreakOrAMaxHoldEndsAnEndlessOneAtOnce) {
+TEST_F(LeasesTest, S19_OnlyABreakAtOnceEndsAnEndlessOne) {
+  log.RaiseCoreLevel(paxos::kTermsLevel);
+  const LeaseId endless = Open(kEndless, Trying({S("x")}));
+  Open(1h, Trying({S("x")}));
+  EXPECT_TRUE(Do(d, Break{"x", "why"}).starts_with("busy"));
+  EXPECT_TRUE(Do(d, Break{"x", "why", Token{1}}).starts_with("busy"));
+  EXPECT_EQ(Do(d, Break{"x", "why", Token{2}}), "Released{count=1}");
+  EXPECT_TRUE(IsAlive(endless));
+  Do(d, Break{.name = "x", .reason = "why", .at_once = true});
+  EXPECT_FALSE(IsAlive(endless));
+}
+
+TEST_F(LeasesTest, S32_InAnOlderLogABreakOrAMaxHoldEndsAnEndlessOneAtOnce) {
   const LeaseId broken = Open(kEndless, Trying({X("x")}));
   Open(kEndless, Taking({X("y")}, {.max_hold = 1s}));
   Wait(c, {X("x"), X("y")});

@@ -23,6 +23,7 @@ class LockLog {
       : locks_(locks), sessions_(sessions, locks_) {}
 
   void RaiseLevel(std::uint32_t level = kObjectsLevel) { levels_.machine = level; }
+  void RaiseCoreLevel(std::uint32_t level) { levels_.core = level; }
   void Pass(paxos::Duration time) { log_time_ += time; }
 
   paxos::Applied Append(const paxos::SessionCommand& command) {

@@ -57,6 +57,7 @@ class BothVersions {
     if (context_.index.value() > 360) context_.levels.machine = kContendersLevel;
     if (context_.index.value() > 400) context_.levels.machine = kForceLevel;
     if (context_.index.value() > 440) context_.levels.machine = kTakeoversLevel;
+    if (context_.index.value() > 480) context_.levels.core = paxos::kTermsLevel;
     const std::string command = paxos::EncodeCommand(NextCommand());
     const paxos::Applied expected = AppliedOf(spec_.Apply(context_, command));
     const paxos::Applied applied = sessions_.Apply(context_, command);

@@ -203,7 +203,13 @@ void ServeBreak(Exchange& exchange, Parameters& given) {
   if (breaking.reason.empty()) given.Refuse("reason: is required; the history will show it");
   if (RefuseMistake(exchange, given)) return;
   CallThen(exchange, breaking, std::nullopt, [name = breaking.name](const OperationReply& reply) {
-    if (std::holds_alternative<Denied>(reply))
+    const auto* denied = std::get_if<Denied>(&reply);
+    if (denied != nullptr && denied->why == Denial::kBusy) {
+      return ErrorResponse(409, "busy",
+                           "a holder has no TTL, and would go on trusting the lock; give at_once "
+                           "if that holder is dead");
+    }
+    if (denied != nullptr)
       return ErrorResponse(409, "write_locked", lockservice::detail::kCounterIsNotBroken);
     const auto* released = std::get_if<Released>(&reply);
     if (released == nullptr)
