@@ -134,6 +134,9 @@ class Gateway {
   // Likewise, as LockTable::HoldersOf. The door must have asked whether the caller may read `lock`.
   [[nodiscard]] virtual std::vector<NamedHolder> PeekHolders(
       const Caller& caller, const std::string& lock, const std::string& note_prefix) const = 0;
+  // As LockTable::RecallOrigin. The caller must be allowed to read a lock that the session has
+  // held.
+  [[nodiscard]] virtual Origin RecallOrigin(paxos::SessionId /*session*/) const { return {}; }
   // A door follows it by waiting for `applied` + 1, and may look at any time between. So it can
   // tell its watchers of a change before it shows that in an answer.
   [[nodiscard]] virtual KeyFeed feed() const = 0;

@@ -7,6 +7,34 @@
 #include "lockservice/objects/leases/upkeep.h"
 
 namespace lockservice::detail {
+namespace {
+
+constexpr std::string_view kSignatureBegins = " [by ";
+
+std::string UserAndAddress(const Origin& caller) {
+  return (caller.user.empty() ? "a client" : caller.user) + " at " + caller.address;
+}
+
+}  // namespace
+
+void SignReason(std::string& reason, Origin breaker) {
+  if (reason.size() > kBusyNoteBytesMax) return;  // it will be refused
+  breaker.Shorten();
+  const std::string signature = std::string(kSignatureBegins) + UserAndAddress(breaker) + "]";
+  std::size_t size = std::min(reason.size(), kBusyNoteBytesMax - signature.size());
+  for (int i = 0; i < 3 && (static_cast<unsigned char>(reason[size]) & 0xc0U) == 0x80; ++i) --size;
+  reason.resize(size);
+  reason += signature;
+}
+
+SignedReason SplitReason(std::string_view text) {
+  const std::size_t begin = text.rfind(kSignatureBegins);
+  if (begin == std::string_view::npos || !text.ends_with(']')) return {text};
+  std::string_view breaker = text.substr(begin + kSignatureBegins.size());
+  breaker.remove_suffix(1);
+  if (breaker.find(" at ") == std::string_view::npos) return {text};
+  return {text.substr(0, begin), breaker};
+}
 
 bool MayBeForce(const LeaseCall& call) {
   const Door door = call.tenant.door;
@@ -51,8 +79,6 @@ bool Force::IsAgainst(paxos::SessionId session, const Origin& holder) const {
   return own != LeaseId{} ? own != session : IsAnotherClient(caller, holder);
 }
 
-std::string Force::Reason() const {
-  return "by force: " + (caller.user.empty() ? "a client" : caller.user) + " at " + caller.address;
-}
+std::string Force::Reason() const { return "by force: " + UserAndAddress(caller); }
 
 }  // namespace lockservice::detail

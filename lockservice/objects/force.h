@@ -23,6 +23,16 @@ bool MayBeForce(const LeaseCall& call);
 // The caller is known to be on another host than the holder, or to be another program.
 bool IsAnotherClient(const Origin& caller, const Origin& holder);
 
+// The server that admits a Break appends who has sent it to the reason, so the log and the history
+// have it: "it hangs [by ops at 10.0.0.9:40312]". The longest reasons lose their end to that.
+void SignReason(std::string& reason, Origin breaker);
+
+struct SignedReason {
+  std::string_view reason{};
+  std::string_view breaker{};  // "ops at 10.0.0.9:40312"; empty if the reason is not signed
+};
+SignedReason SplitReason(std::string_view text);
+
 // One call for which MayBeForce holds, while it is applied.
 struct Force {
   struct Ended {

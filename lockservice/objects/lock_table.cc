@@ -372,6 +372,10 @@ std::vector<NamedHolder> LockTable::HoldersOf(const Tenant& tenant, const std::s
 
 bool LockTable::IsLease(LeaseId lease) const { return parts_->leases.IsAlive(lease); }
 
+const Origin& LockTable::RecallOrigin(paxos::SessionId session) const {
+  return parts_->locks.origins().Recall(session);
+}
+
 bool LockTable::HasOrigin(paxos::SessionId session) const {
   return !parts_->locks.origins().Of(session).empty();
 }

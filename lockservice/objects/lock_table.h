@@ -117,6 +117,8 @@ class LockTable final : public paxos::SessionStateMachine {
                                                    const std::string& note_prefix) const;
   [[nodiscard]] bool IsLease(LeaseId lease) const;
   [[nodiscard]] bool HasOrigin(paxos::SessionId session) const;
+  // Also of a session that has ended lately. Servers differ in this, and may know none.
+  [[nodiscard]] const Origin& RecallOrigin(paxos::SessionId session) const;
   // For how long from `log_time` on a client may believe in a lease that is not endless.
   [[nodiscard]] std::chrono::milliseconds LongestLeaseTtl(paxos::LogTime log_time) const;
   // How many calls this object has refused for lack of room. It is no part of the state.

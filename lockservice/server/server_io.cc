@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "lockservice/access/native_caller.h"
+#include "lockservice/objects/force.h"
 #include "net/tls/owned_nonce.h"
 #include "paxos/codec/archive.h"
 
@@ -63,6 +64,13 @@ class ServerLoop::ClientPort final : public paxos::net::detail::ClientListener::
     if (caller_) origin_->user = caller_->user();
     loop_.server_.SetOrigin(id(), std::move(*origin_));
     origin_.reset();
+  }
+
+  // The door of another server has signed already. A user cannot pass for such a door.
+  void Sign(Break& breaking) {
+    const std::string user = caller_ && !caller_->IsMember() ? caller_->user() : "";
+    if (!user.empty() || detail::SplitReason(breaking.reason).breaker.empty())
+      detail::SignReason(breaking.reason, {connection().remote(), user});
   }
 
   // Whoever asks for more than it reads is told to come back, before it is cut off.
@@ -247,8 +255,11 @@ Status ServerLoop::OnRequest(ClientPort& from, std::string_view payload) {
   const auto role = server_.node().replica().IsLeading() ? NativeCaller::Role::kLeader
                                                          : NativeCaller::Role::kFollower;
   Clearance clearance = caller != nullptr ? caller->Clear(*request, role) : Clearance{};
-  if (std::holds_alternative<CallRequest>(request->body) && !clearance.refusal)
+  if (auto* call = std::get_if<CallRequest>(&request->body);
+      call != nullptr && !clearance.refusal) {
     from.TellOriginOnce();
+    if (auto* breaking = std::get_if<Break>(&call->operation)) from.Sign(*breaking);
+  }
   server_.OnRequest(*asked_at_, from.id(), *std::move(request), std::move(clearance));
   return Status::Ok();
 }

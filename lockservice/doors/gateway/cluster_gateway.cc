@@ -126,6 +126,8 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   if (call != nullptr && asked.kind == Kind::kWait)
     permitted_waits_.Add(last_id_, caller, *TakeOf(*call));
   asked.audited = access_.Follow(caller, operation);
+  if (auto* breaking = std::get_if<Break>(&operation))
+    lockservice::detail::SignReason(breaking->reason, {caller.remote, caller.user});
   if (!access_.ReadsAll(caller)) asked.restricted = std::make_unique<Caller>(caller);
   if (call != nullptr && PrepareForTracing(server_, caller, *call, bytes)) {
     Operation traced = TracedTo(caller, std::move(*call));

@@ -50,6 +50,9 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   Pending Read(const Caller& caller, Query query, OnRead on_read) override;
   paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) override;
   paxos::Result<KeyPage> PeekKeys(const Caller& caller, const ReadKeys& read) override;
+  [[nodiscard]] Origin RecallOrigin(paxos::SessionId session) const override {
+    return server_.locks().RecallOrigin(session);
+  }
   [[nodiscard]] std::vector<LeaseId> PeekLeases(const Caller& caller) const override {
     return server_.locks().LeasesOf(caller.tenant());
   }

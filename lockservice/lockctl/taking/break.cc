@@ -8,6 +8,7 @@
 #include "lockservice/lockctl/inspect/lock_report.h"
 #include "lockservice/lockctl/taking/breakage.h"
 #include "lockservice/lockctl/taking/take_lock.h"
+#include "lockservice/objects/force.h"
 #include "lockservice/objects/leases/script_commit.h"
 
 namespace lockservice {
@@ -38,7 +39,8 @@ constexpr paxos::Duration kLookBeforeBreak = std::chrono::seconds{2};
 // The reply counts only the holds that are still to end, so this reads events. Empty: not known.
 std::set<Token> BrokenGrants(Cluster& cluster, paxos::SessionId session, const Break& breaking) {
   const auto is_of_break = [&](const Event& event) {
-    return event.change == Change::kBroken && event.data == breaking.reason &&
+    return event.change == Change::kBroken &&
+           detail::SplitReason(event.data).reason == breaking.reason &&
            (breaking.token == Token{} || event.token == breaking.token);
   };
   const auto past =

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "lockservice/lockctl/lockctl.h"
+#include "lockservice/objects/force.h"
 
 namespace lockservice {
 namespace {
@@ -47,7 +48,7 @@ void NoteBreakage(const EventPage& page, paxos::SessionId session, std::optional
     const Event& event = page.events[i];
     if (event.session != session) continue;
     if (event.change == Change::kBroken && !found && !IsClearedByBreak(page.events, i))
-      found = {event.name, event.data};
+      found = {event.name, std::string(detail::SplitReason(event.data).reason)};
     if (event.change == Change::kRemoved && found) found->is_at_once = true;
   }
 }

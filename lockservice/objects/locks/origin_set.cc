@@ -3,6 +3,11 @@
 #include <utility>
 
 namespace lockservice::detail {
+namespace {
+
+constexpr std::size_t kFormerOriginsMax = 10'000;
+
+}  // namespace
 
 void OriginSet::Add(paxos::SessionId session, Origin&& origin) {
   const std::size_t bytes = bytes_ + origin.text_bytes();
@@ -20,7 +25,11 @@ void OriginSet::OnSessionEnd(paxos::SessionId session) {
   kept->second.has_ended = true;
   if (holds_left_.contains(session)) return;
   bytes_ -= kept->second.origin.text_bytes();
-  kept_.erase(kept);
+  former_.insert(former_.end(), kept_.extract(kept));
+  former_order_.push_back(session);
+  if (former_order_.size() <= kFormerOriginsMax) return;
+  former_.erase(former_order_.front());
+  former_order_.pop_front();
 }
 
 void OriginSet::CountOut(paxos::SessionId session) {
@@ -36,6 +45,11 @@ const Origin& OriginSet::Of(paxos::SessionId session) const {
   static const Origin kUnknown;
   const auto kept = kept_.find(session);
   return kept == kept_.end() ? kUnknown : kept->second.origin;
+}
+
+const Origin& OriginSet::Recall(paxos::SessionId session) const {
+  const auto former = former_.find(session);
+  return former == former_.end() ? Of(session) : former->second.origin;
 }
 
 void OriginSet::Save(paxos::BinaryWriter& writer) const {

@@ -1,9 +1,13 @@
 // The origins of sessions and leases. An origin never changes. It is kept until its session has
 // ended and no hold shows that session any more: a durable hold that was left behind, or one that
 // lingers, can still be traced.
+//
+// For the history, the set then remembers the origin a while longer. That memory is this server's
+// own: no snapshot has it, so no command and no query may depend on it.
 #pragma once
 
 #include <cstddef>
+#include <deque>
 #include <map>
 
 #include "lockservice/objects/origin.h"
@@ -27,6 +31,8 @@ class OriginSet {
 
   // An empty origin if none is kept.
   [[nodiscard]] const Origin& Of(paxos::SessionId session) const;
+  // As Of, but it also knows the origins that were given up last.
+  [[nodiscard]] const Origin& Recall(paxos::SessionId session) const;
   [[nodiscard]] bool empty() const { return kept_.empty(); }
 
   // Load follows that of the holds, and returns what is wrong, or null.
@@ -44,6 +50,9 @@ class OriginSet {
   // ---- derived
   std::map<paxos::SessionId, std::size_t> holds_left_;
   std::size_t bytes_ = 0;
+  // ---- this server's own
+  std::map<paxos::SessionId, Kept> former_;
+  std::deque<paxos::SessionId> former_order_;  // the oldest first
 };
 
 }  // namespace lockservice::detail

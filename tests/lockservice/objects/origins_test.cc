@@ -1,5 +1,7 @@
 #include <gtest/gtest.h>
 
+#include "lockservice/objects/force.h"
+#include "lockservice/objects/locks/origin_set.h"
 #include "tests/lockservice/objects/lock_log.h"
 
 namespace lockservice::objects_origins_test {
@@ -106,6 +108,26 @@ TEST_F(OriginsTest, AnOlderLogAndATextThatIsTooLongAreRefused) {
   LockLog older;
   older.RaiseLevel(kLeasesLevel);
   EXPECT_EQ(LockLog::TextOf(older.Call(older.Open(), Traced{Ann(), Acquire{"x"}})), refusal);
+}
+
+TEST(OriginSetTest, RecallsOnlyTheOriginsThatWereGivenUpLast) {
+  detail::OriginSet origins(100);
+  for (std::uint64_t id = 10'001; id > 0; --id) {
+    origins.Add(SessionId{id}, Ann());
+    origins.OnSessionEnd(SessionId{id});
+  }
+  EXPECT_TRUE(origins.empty());
+  EXPECT_TRUE(origins.Recall(SessionId{10'001}).empty());
+  EXPECT_EQ(origins.Recall(SessionId{10'000}), Ann());
+}
+
+TEST(SignedReasonTest, TheLongestReasonLosesWholeCharactersAndStaysValid) {
+  Break breaking{.name = "x"};
+  while (breaking.reason.size() < kBusyNoteBytesMax) breaking.reason += "ё";
+  detail::SignReason(breaking.reason, Ann());
+  EXPECT_TRUE(Validate(breaking).ok());
+  EXPECT_TRUE(detail::SplitReason(breaking.reason).reason.ends_with("ё"));
+  EXPECT_EQ(detail::SplitReason(breaking.reason).breaker, "ann at 10.0.0.1:4000");
 }
 
 TEST_F(OriginsTest, OlderClientsGetTheBytesThatTheyKnow) {

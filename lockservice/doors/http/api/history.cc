@@ -79,7 +79,8 @@ class HistorySearch {
     std::vector<std::string> events;
     for (std::size_t bytes = 0;
          events.size() < std::min(found_.size(), limit_) && bytes < kPageBytesMax;)
-      bytes += events.emplace_back(EventJson(found_[events.size()], reading_.now())).size();
+      bytes +=
+          events.emplace_back(EventJson(exchange_, found_[events.size()], reading_.now())).size();
     const bool has_more = events.size() < found_.size();
     JsonObject json;
     json.List("events", events)

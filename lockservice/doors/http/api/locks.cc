@@ -1,12 +1,15 @@
 // Lists and searches locks. It walks through the names in slices, so that the loop stays free for
 // other work, and keeps only the locks that would be on the page.
 #include <algorithm>
+#include <clocale>
 #include <cstring>
+#include <cwctype>
 #include <map>
 #include <tuple>
 #include <utility>
 
 #include "lockservice/access/rules.h"
+#include "lockservice/doors/encodings.h"
 #include "lockservice/doors/http/api/calls.h"
 #include "lockservice/doors/http/api/reading.h"
 #include "lockservice/doors/http/api/views.h"
@@ -18,12 +21,40 @@ constexpr std::uint32_t kLocksOfASlice = 256;
 
 enum class LockOrder : std::uint8_t { kByName, kByWaiters, kByAge, kStuckFirst };
 
+// Without the locale C.UTF-8, only the letters of ASCII have two cases.
+std::uint32_t WithoutCase(std::uint32_t point) {
+  static auto* const kUnicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  return kUnicode == nullptr ? point : towlower_l(towupper_l(point, kUnicode), kUnicode);
+}
+
+// UTF-8 in one case of its letters. Other bytes stay.
+std::string WithoutCase(std::string_view text) {
+  std::string lower = LowerCase(text);
+  if (std::ranges::all_of(lower, [](unsigned char byte) { return byte < 0x80; })) return lower;
+  std::string folded;
+  for (std::string_view rest = lower; !rest.empty();) {
+    const Character character = TakeCharacter(rest);
+    if (character.bytes.size() == 1) {
+      folded += character.bytes;
+      continue;
+    }
+    const std::uint32_t point = WithoutCase(character.point.value_or(0));
+    constexpr std::array<std::uint32_t, 3> kEnds{0x80, 0x800, 0x10000};
+    constexpr std::array<std::uint32_t, 4> kLeads{0, 0xc0, 0xe0, 0xf0};
+    auto tail = static_cast<std::size_t>(std::ranges::upper_bound(kEnds, point) - kEnds.begin());
+    folded += static_cast<char>(kLeads.at(tail) | point >> (6 * tail));
+    while (tail-- > 0) folded += static_cast<char>(0x80U | (point >> (6 * tail) & 0x3fU));
+  }
+  return folded;
+}
+
 struct WantedLocks {
   explicit WantedLocks(Parameters& given) {
     constexpr std::array<std::string_view, 4> kOrders{"name", "waiters", "age", "stuck"};
     prefix = given.Bytes("prefix").value_or("");
     after = given.Bytes("after").value_or("");
-    search = LowerCase(given.Bytes("search").value_or(""));
+    search = given.Bytes("search").value_or("");
+    is_of_readable = given.Flag("readable");
     needs_waiters = given.Flag("waiters");
     folds_trees = given.Flag("fold_trees");
     if (const auto index = given.Choice("mode", kModeWords)) mode = kAllModes.at(*index);
@@ -31,11 +62,13 @@ struct WantedLocks {
     order = static_cast<LockOrder>(given.Choice("sort", kOrders).value_or(0));
     limit = given.Limit();
     if (search.size() > kNameBytesMax) given.Refuse("search: has at most 512 bytes");
+    search = WithoutCase(search);
   }
 
   std::string prefix;
   std::string after;
   std::string search;  // in lower case
+  bool is_of_readable = false;
   bool needs_waiters = false;
   bool folds_trees = false;
   std::optional<Mode> mode;
@@ -46,8 +79,21 @@ struct WantedLocks {
 
 // std::string::find may take the product of the two lengths, and a note has up to 64 KiB.
 bool HasText(std::string_view text, const std::string& lower_part) {
-  const std::string lower = LowerCase(text);
+  const std::string lower = WithoutCase(text);
   return memmem(lower.data(), lower.size(), lower_part.data(), lower_part.size()) != nullptr;
+}
+
+// The prefixes to walk through, of which the last comes first. There is always one, so that a
+// caller who may read none is refused.
+std::vector<std::string> PrefixesOf(const WantedLocks& wanted,
+                                    const std::vector<std::string>& readable) {
+  std::vector<std::string> prefixes;
+  for (const std::string& prefix : readable) {
+    if (wanted.is_of_readable && prefix.starts_with(wanted.prefix)) prefixes.push_back(prefix);
+  }
+  if (prefixes.empty()) return {wanted.prefix};
+  std::ranges::reverse(prefixes);
+  return prefixes;
 }
 
 class LockSearch {
@@ -56,8 +102,9 @@ class LockSearch {
       : exchange_(exchange),
         wanted_(std::move(wanted)),
         readable_(exchange.context().gateway.RightsOf(exchange.caller()).read),
-        slice_{{wanted_.prefix, wanted_.after, kLocksOfASlice}, true},
-        reading_(exchange, ListModes{{wanted_.prefix, wanted_.after, 1}, true}) {}
+        prefixes_(PrefixesOf(wanted_, readable_)),
+        slice_{{prefixes_.back(), wanted_.after, kLocksOfASlice}, true},
+        reading_(exchange, ListModes{{prefixes_.back(), wanted_.after, 1}, true}) {}
 
   void Begin(Freshness freshness) {
     reading_.Begin(freshness, [this] { exchange_.Yield(Work::kLong, [this] { ReadSlice(); }); });
@@ -65,7 +112,7 @@ class LockSearch {
 
  private:
   // The lowest comes first.
-  using Rank = std::tuple<bool, std::int64_t, std::int64_t, std::string>;
+  using Rank = std::tuple<std::int64_t, bool, std::int64_t, std::string>;
 
   void ReadSlice() {
     const std::optional<LockModes> slice = reading_.Look<LockModes>(slice_);
@@ -74,8 +121,10 @@ class LockSearch {
       if (Matches(slice->locks[i], slice->occupancies[i]))
         Offer(slice->locks[i], slice->occupancies[i], slice->origins.at(i));
     }
-    if (!slice->more || (cut_ && wanted_.order == LockOrder::kByName)) return Finish();
-    slice_.after = slice->locks.back().name;
+    if (!slice->more) prefixes_.pop_back();
+    if (prefixes_.empty() || (cut_ && wanted_.order == LockOrder::kByName)) return Finish();
+    slice_.prefix = prefixes_.back();
+    if (slice->more) slice_.after = slice->locks.back().name;
     exchange_.Yield(Work::kLong, [this] { ReadSlice(); });
   }
 
@@ -131,10 +180,10 @@ class LockSearch {
   }
 
   [[nodiscard]] Rank RankOf(const LockView& lock, const Occupancy& occupancy) const {
-    if (wanted_.order == LockOrder::kByName) return {false, 0, 0, lock.name};
+    if (wanted_.order == LockOrder::kByName) return {0, false, 0, lock.name};
     const bool is_later = wanted_.order != LockOrder::kStuckFirst || !IsEndless(lock, occupancy);
     const std::uint64_t waiting = wanted_.order == LockOrder::kByAge ? 0 : lock.waiting;
-    return {is_later, -static_cast<std::int64_t>(waiting),
+    return {-static_cast<std::int64_t>(waiting), is_later,
             lock.holder ? lock.holder->since.time_since_epoch().count() : INT64_MAX, lock.name};
   }
 
@@ -183,6 +232,7 @@ class LockSearch {
   Exchange& exchange_;
   WantedLocks wanted_;
   std::vector<std::string> readable_;  // prefixes
+  std::vector<std::string> prefixes_;  // that are still to be read
   ListModes slice_;
   Reading reading_;
   std::map<Rank, std::string> page_;

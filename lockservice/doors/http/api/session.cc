@@ -1,5 +1,5 @@
-// Shows one session or lease with its locks and its waits. Each lock is a slice of its own, since
-// it may have many holders.
+// Shows one session or lease with its locks, its waits and its keys. Each lock is a slice of its
+// own, since it may have many holders.
 #include <algorithm>
 #include <utility>
 
@@ -75,6 +75,29 @@ class SessionPage {
     return waits;
   }
 
+  // The gateway leaves out those that the caller may not read, so it is asked for all names.
+  void AddKeys(JsonObject& json) const {
+    std::vector<std::string> keys;
+    std::size_t count = 0;
+    std::size_t bytes = 0;
+    for (const KeySpace space : {KeySpace::kFlat, KeySpace::kTree}) {
+      const paxos::Result<KeyPage> page = exchange_.context().gateway.PeekKeys(
+          exchange_.caller(),
+          {.space = space, .list = {.detail = KeyDetail::kWithoutBytes}, .lease = session_});
+      if (!page.has_value()) continue;
+      count += page->keys.size();
+      for (const KeyRecord& key : page->keys) {
+        if (keys.size() == limit_ || bytes > kPageBytesMax) break;
+        JsonObject fields;
+        fields.Bytes("name", key.name).Text("space", space == KeySpace::kFlat ? "flat" : "tree");
+        const KeyRecord* whole = exchange_.context().gateway.feed().store.Find(space, key.name);
+        AddCutBytes(fields, "value", whole->bytes, kListedBytesMax);
+        bytes += keys.emplace_back(fields.Close()).size();
+      }
+    }
+    if (count > 0) json.List("keys", keys).Number("key_count", count);
+  }
+
   void Finish() {
     const bool has_next = locks_.size() < view_.holds.size();
     JsonObject json;
@@ -83,6 +106,7 @@ class SessionPage {
     AddOrigin(json, view_.origin);
     json.List("waits", Waits());
     if (view_.more_waits || view_.waits.size() > limit_) json.Flag("more_waits", true);
+    AddKeys(json);
     json.List("locks", locks_).Flag("more", has_next || view_.more);
     if (has_next) json.Bytes("next", view_.holds[locks_.size() - 1].name);
     exchange_.Reply({200, json.Json("read", reading_.Json()).Line()});

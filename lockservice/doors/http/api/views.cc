@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lockservice/arguments.h"
+#include "lockservice/objects/force.h"
 
 namespace lockservice::doors::http {
 namespace {
@@ -162,9 +163,11 @@ void AddHolderInTheWay(JsonObject& json, const Exchange& exchange, const Denied&
 
 // ---- events ---------------------------------------------------------------------------------
 
-std::string EventJson(const Event& event, paxos::LogTime now) {
-  return JsonObject()
-      .Text("id", EventId(event.position))
+std::string EventJson(const Exchange& exchange, const Event& event, paxos::LogTime now) {
+  lockservice::detail::SignedReason said{event.data};
+  if (event.change == Change::kBroken) said = lockservice::detail::SplitReason(event.data);
+  JsonObject json;
+  json.Text("id", EventId(event.position))
       .Bytes("name", event.name)
       .Text("change", Name(event.change))
       .Number("token", event.token.value())
@@ -172,8 +175,11 @@ std::string EventJson(const Event& event, paxos::LogTime now) {
       .Number("session", event.session.value())
       .Seconds("age_seconds", TimeBetween(event.time, now))
       .Seconds("held_seconds", event.held)
-      .Bytes("detail", event.data)
-      .Close();
+      .Bytes("detail", said.reason);
+  if (!said.breaker.empty()) json.Text("by", said.breaker);
+  if (event.change == Change::kGranted)
+    AddOrigin(json, exchange.context().gateway.RecallOrigin(event.session));
+  return json.Close();
 }
 
 std::string EventId(EventPosition position) {

@@ -51,7 +51,7 @@ std::string WaiterJson(const Exchange& exchange, const WaitView& wait, paxos::Lo
 // Adds `holder`, if the denial has one that the caller may see.
 void AddHolderInTheWay(JsonObject& json, const Exchange& exchange, const Denied& denied);
 
-std::string EventJson(const Event& event, paxos::LogTime now);
+std::string EventJson(const Exchange& exchange, const Event& event, paxos::LogTime now);
 
 // "812-0", or "812" for the place behind all events of that command.
 std::string EventId(EventPosition position);

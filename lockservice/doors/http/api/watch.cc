@@ -77,8 +77,8 @@ class EventStream {
     if (page.compacted || (is_ahead && is_resumed_)) text += "event: gap\ndata: {}\n\n";
     for (const Event& event : page.events) {
       if (IsOfValue(event.change)) continue;
-      text +=
-          "id: " + EventId(event.position) + "\ndata: " + EventJson(event, read.log_time) + "\n\n";
+      text += "id: " + EventId(event.position) +
+              "\ndata: " + EventJson(exchange_, event, read.log_time) + "\n\n";
     }
     // So a watcher of a quiet name does not resume from a place that is long forgotten.
     if (page.events.empty() && !is_ahead && through != next_.after)

@@ -375,7 +375,10 @@ void GrpcSession::BeginPlain(GrpcCall& call, std::optional<HttpResponse> refusal
   call.deadline = {};
   call.plain.emplace(server_.context(), server_.schedule(), account_, call, std::move(call.request),
                      wanted);
-  if (server_.context().gateway.is_cut_off()) GoAway();
+  // A browser fails some of the requests that it has begun on a connection that goes away, and the
+  // console must load from this very server to tell of the outage.
+  const bool is_browser = http::Find(call.plain->request().headers, "sec-fetch-site").has_value();
+  if (server_.context().gateway.is_cut_off() && !is_browser) GoAway();
   refusal ? call.plain->Reply(*std::move(refusal)) : server_.Dispatch(*call.plain, stream_, false);
 }
 

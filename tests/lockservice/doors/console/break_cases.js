@@ -38,6 +38,17 @@ exports.cases = {
     await tab.sees('#break-effect', /ends at once.*Other locks of the same session end too/);
   },
 
+  async 'a lock without a TTL is broken only at once, and with the warning'({tab, page, api}) {
+    const put = async (path) => (await fetch(`${api.address}v1/${path}`, {method: 'PUT'})).json();
+    await put(`kv/endless?acquire=${(await put('session/create')).ID}`);
+    await openDialog({tab, page}, 'endless');
+    await tab.sees('#break-warning', 'Two clients may then believe');
+    assert.ok(await page.getByLabel('At once').isDisabled());
+    await page.getByLabel('Reason').fill('dead');
+    await tab.press('Enter');
+    await tab.sees('#lock-outcome', 'is broken');
+  },
+
   async 'a second try says that the first one has worked'({tab, page, api, servers, consoles}) {
     tab.tolerate(/status of (404|50[34])/);
     const token = await api.take('paused');

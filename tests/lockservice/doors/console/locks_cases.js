@@ -70,6 +70,17 @@ exports.cases = {
     await tab.sees('h1', 'There is no such page');
   },
 
+  async 'a search minds neither the case of any alphabet nor spaces around it'({tab, page, api}) {
+    const token = await api.take('Отчёт', {note: 'ΟΔΟΣ'});
+    for (const text of ['отчёт', 'Отчёт ', ' ОТЧЁТ', 'Отч* ', 'οδος']) {
+      await tab.go('#/?search=nowhere');
+      await tab.sees('#locks', 'No lock has');
+      await page.getByRole('searchbox').fill(text);
+      await tab.listsLocks(['Отчёт']);
+    }
+    await api.release('Отчёт', token);
+  },
+
   async 'a lock shows its holder, its queue in order, and its history'({tab}) {
     await tab.go('#/lock?name=deploy/production');
     await tab.sees('#lock-summary', /Held for .* 3 clients are waiting, the first for/);
@@ -220,13 +231,17 @@ exports.cases = {
     await tab.inspect('session-waits');
   },
 
-  async 'a lock that never ends comes before one with a queue'({tab, api, consoles}) {
+  async 'the longest queue comes first, also among more locks that never end than fit a page'({tab, api, consoles}) {
     const put = async (path) => (await fetch(`${consoles.n1}v1/${path}`, {method: 'PUT'})).json();
-    await put(`kv/vote/forgotten?acquire=${(await put('session/create')).ID}`);
+    await api.take('vote/older');
+    const endless = Array.from({length: 55}, (_, at) => `vote/forgotten-${10 + at}`);
+    for (const name of endless) await put(`kv/${name}?acquire=${(await put('session/create')).ID}`);
     await api.take('vote/leader');
-    await api.queueFor('vote/leader', 'a candidate');
+    for (const at of [1, 2, 3, 4, 5, 6]) await api.queueFor('vote/leader', `candidate ${at}`);
+    await tab.go();
+    await tab.sees('#locks tbody tr:first-child', /vote\/leader.*6 waiting/);
     await tab.go('#/?search=vote/*');
-    await tab.listsLocks(['vote/forgotten', 'vote/leader']);
+    await tab.listsLocks(['vote/leader', ...endless.slice(0, 49)]);
     await tab.sees('tr', /forgotten.*never ends/);
     await tab.inspect('endless');
   },

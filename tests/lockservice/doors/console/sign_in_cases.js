@@ -68,6 +68,52 @@ exports.cases = {
     await tab.sees('#lock-notice', 'This cannot be read');
   },
 
+  async 'a search covers all prefixes that the user may read, and no others'({tab, page}) {
+    await tab.go();
+    await signIn({tab, page}, 'of-jobs');
+    await tab.listsLocks(['db/orders/migration']);
+    await page.getByRole('searchbox').fill('geocoder');
+    await tab.listsLocks(['jobs/geocoder-quota']);
+    await tab.go('#/?search=o&sort=name');
+    await tab.listsLocks(['db/orders/migration', 'jobs/geocoder-quota', 'jobs/nightly-report']);
+    await tab.go('#/?search=o&sort=name&after=jobs/geocoder-quota');
+    await tab.listsLocks(['jobs/nightly-report']);
+    await tab.go('#/?search=d*');
+    await tab.listsLocks(['db/orders/migration']);
+  },
+
+  async 'the history says who took a lock and who broke it'({tab, page, api, servers, consoles}) {
+    for (const address of Object.values(consoles)) {
+      const token = await api.as('of-platform').take('jobs/nightly-sync');
+      await new Api(address, 'of-jobs')
+        .call('break', {name: 'jobs/nightly-sync', token, reason: 'hung', at_once: true});
+    }
+    await api.as('of-jobs').release('jobs/nightly-sync', await api.as('of-jobs').take('jobs/nightly-sync'));
+    await api.as('of-platform').take('jobs/nightly-sync');
+    await servers('lockctl', 'break', '--now', '--reason', 'not me [by ci at 10.0.0.1:1]', 'jobs/nightly-sync');
+    await tab.go('#/lock?name=jobs/nightly-sync');
+    await signIn({tab, page}, 'of-platform');
+    await tab.sees('#history tr', /broken.*Reason: not me.*by test at 127\.0\.0\.1:\d+/);
+    await tab.sees('#history tr', /granted.*from 127\.0\.0\.1:\d+.*user jobs/);
+    const rows = (hasText) => page.locator('#history tr', {hasText}).count();
+    assert.equal(await rows(/broken.*Reason: hung after [^[]*by jobs at 127\.0\.0\.1:\d+/), 3);
+    assert.equal(await rows(/granted.*user platform/), 4);
+    await tab.inspect('history');
+  },
+
+  async 'the page of a lease lists those of its keys that the user may read'({tab, page, api}) {
+    const {ID: lease} = await api.etcd('lease/grant', {TTL: 3600});
+    for (const key of ['db/primary', 'secret/peer']) {
+      await api.etcd('kv/put', {key: btoa(key), value: btoa('up'), lease});
+    }
+    await tab.go('#/keys?prefix=db/');
+    await signIn({tab, page}, 'of-jobs');
+    await page.locator('#keys td.lease a').click();
+    await tab.lists('#session-keys th .name', ['db/primary']);
+    await tab.sees('#session-keys tr', /db\/primary.*up/);
+    await tab.inspect('lease');
+  },
+
   async 'the empty page shows how to take a lock only to those who may'({tab, page}) {
     await tab.go();
     await signIn({tab, page}, 'of-guest');

@@ -88,7 +88,7 @@ TEST_F(HttpLookingTest, FiltersAndSortsLocks) {
   EXPECT_EQ(JsonAt<int>(Get("locks?sort=age&limit=1"), "/matched"), 3);
 }
 
-TEST_F(HttpLookingTest, PutsLocksThatNeverEndBeforeAnElection) {
+TEST_F(HttpLookingTest, PutsLocksThatNeverEndAfterThoseWithAQueue) {
   Hold("name=election");
   const HttpRig::Client candidate = Begin("POST", "acquire?name=election&wait=9");
   Hold("name=job");
@@ -98,9 +98,9 @@ TEST_F(HttpLookingTest, PutsLocksThatNeverEndBeforeAnElection) {
   const OperationReply taken = rig.gateway.Native(durable).value_or(OperationReply{});
   const Token token = std::get<Taken>(taken).token;
   rig.gateway.Native(Confirm{durable.claims, {}, token});
-  EXPECT_EQ(Names("sort=stuck"), "setnx election job upgrade");
+  EXPECT_EQ(Names("sort=stuck"), "election setnx job upgrade");
   rig.gateway.Native(Give{durable.claims, {}, token, true});
-  EXPECT_EQ(Names("sort=stuck"), "setnx upgrade election job");
+  EXPECT_EQ(Names("sort=stuck"), "election setnx upgrade job");
   EXPECT_TRUE(JsonAt<bool>(Get("locks?prefix=upgrade"), "/locks/0/endless"));
   EXPECT_FALSE(Get("locks?prefix=election").Has("endless"));
 }

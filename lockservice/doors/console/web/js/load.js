@@ -13,7 +13,7 @@
   const whyNot = async (address) => {
     const response = await fetch(address).catch(() => null);
     if (!response) return `There is no answer for ${address}.`;
-    if (response.ok) return `${address} or a file that it imports was refused, or came with the wrong type.`;
+    if (response.ok) return `${address} or a file that it imports did not arrive, or came with the wrong type.`;
     const said = await response.json().catch(() => null);
     return `${address} gets HTTP status ${response.status}${said?.message ? `: ${said.message}` : ''}.`;
   };

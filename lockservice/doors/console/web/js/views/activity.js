@@ -18,7 +18,7 @@ export function showActivity({parameters, signal, onShown}) {
     update(byId('activity-state'));
     return update(byId('activity'), empty('You may not read any locks.'));
   }
-  const typed = (parameters.prefix ?? '').replace(/\*$/, '');
+  const typed = (parameters.prefix ?? '').trimEnd().replace(/\*$/, '');
   const names = isOfOneLock ? nameOf(parameters) : {prefix: scope.startsWith(typed) ? scope : typed};
   return showEvents(
     {list: byId('activity'), status: byId('activity-state'), filter: {...names, before}, place, signal, onShown});

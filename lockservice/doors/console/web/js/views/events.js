@@ -1,10 +1,10 @@
 // A live table of events, for the activity and for a lock's history. New rows come in at the top, so
 // they are held back while that would move what the reader is looking at.
 import {h, isInUse, update} from '../dom.js';
-import {addressOf} from '../route.js';
-import {clock, duration, textOrHex} from '../text.js';
+import {addressOf, addressOfSession} from '../route.js';
+import {clock, duration, textOrHex, userText} from '../text.js';
 import {follow} from './feed.js';
-import {badge, cell, empty, failureNotice, lockLink, modeName, table} from './parts.js';
+import {badge, cell, empty, failureNotice, lockLink, modeName, origin, table} from './parts.js';
 
 const DRAW_EVERY_MS = 250;
 const CHANGES = {
@@ -33,6 +33,14 @@ function detailOf({change, mode, detail, detail_hex: hex, held_seconds: held}) {
   return text ? [change === 'left' ? 'Owner: ' : 'Reason: ', text, ' ', after] : after;
 }
 
+// Who took the lock, or who broke it.
+function actorOf(event) {
+  if (event.by) return h('small.muted.by', 'by ', userText(event.by));
+  return event.change === 'granted' && h('small.muted.by', 'by ',
+    h('a', {href: addressOfSession(event.session)}, `session ${event.session}`),
+    event.origin && [' · ', origin(event)]);
+}
+
 function eventTable(events, {isOfOneLock}) {
   const ofMany = !isOfOneLock && {lock: 'Lock'};
   const columns = {time: 'Time', change: 'Event', ...ofMany, detail: 'Detail', token: 'Token'};
@@ -41,14 +49,15 @@ function eventTable(events, {isOfOneLock}) {
       cell('time', null, h('time', {datetime: new Date(event.time).toISOString()}, clock(event.time))),
       cell('change', null, badge(...(CHANGES[event.change] ?? ['unknown', event.change]))),
       !isOfOneLock && cell('lock', null, lockLink(event)),
-      cell('detail', null, detailOf(event)),
+      cell('detail', null, detailOf(event), actorOf(event)),
       cell('token', 'token', String(event.token)))));
 }
 
-function contentOf({events, more, forgotten, failure}, {filter, place}) {
+function contentOf({events, more, forgotten, isStale, failure}, {filter, place}) {
   if (events === null) return failure ? failureNotice(failure) : empty('Loading…');
   const link = (text, before) => h('a.button', {href: addressOf('activity', {...place, before})}, text);
   return [
+    isStale && h('p.notice.warn', 'These events are one server\'s own copy. Newer ones may be missing.'),
     events.length > 0 ? eventTable(events, {isOfOneLock: filter.prefix === undefined}) : empty('No events are kept.'),
     h('div.pager',
       forgotten && !more && h('span.muted', 'Older events are forgotten.'),

@@ -15,9 +15,10 @@ const dated = (event) => ({...event, time: Date.now() - event.age_seconds * 1000
 //   events    the newest first; null until the first page has come
 //   more      older ones may be kept
 //   state     connecting, live, storm, waiting (for a quorum), lost, or past (with `before`)
+//   isStale   the page was the server's own copy, and the stream has not confirmed it
 //   failure   why it is lost
 export function follow({before, ...filter}, signal, onChange) {
-  const feed = {events: null, more: false, forgotten: false, state: 'connecting', failure: null};
+  const feed = {events: null, more: false, forgotten: false, isStale: false, state: 'connecting', failure: null};
   const change = (changes) => {
     if (signal.aborted) return;
     Object.assign(feed, changes);
@@ -29,7 +30,8 @@ export function follow({before, ...filter}, signal, onChange) {
     try {
       const query = {...filter, before, limit: EVENTS_MAX, consistency: 'best'};
       const page = await call('api/v1/history', {query, signal});
-      change({events: page.events.map(dated), more: page.more, forgotten: page.forgotten, failure: null});
+      change({events: page.events.map(dated), more: page.more, forgotten: page.forgotten, failure: null,
+        isStale: page.read.consistency === 'stale'});
       if (before) change({state: 'past'});
       else await listen({...filter, after: newestOf(page)}, {feed, change, signal});
     } catch (failure) {
@@ -66,7 +68,7 @@ async function listen(query, {feed, change, signal}) {
   }, 1000);
 
   const handlers = {
-    ready: () => feed.state !== 'storm' && change({state: 'live'}),
+    ready: () => change({isStale: false, state: feed.state === 'storm' ? 'storm' : 'live'}),
     unavailable: () => change({state: 'waiting'}),
     gap: () => end('storm'),
     message(event) {

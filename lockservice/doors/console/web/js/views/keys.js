@@ -16,7 +16,7 @@ const KINDS = {
 };
 const COLUMNS = {key: 'Key', who: 'Value', claim: 'Lock', lease: 'Lease', revision: 'Revision'};
 
-function valueOf({kind, value, value_hex: hex, value_is_cut: isCut}) {
+export function valueOf({kind, value, value_hex: hex, value_is_cut: isCut}) {
   if (kind === 'placeholder') return h('span.muted', 'It keeps a client of a recipe waiting.');
   const end = isCut ? '…' : '';
   return value ? h('span.note', textOrHex(value + end, hex && hex + end, VALUE_LENGTH)) : h('span.muted', 'empty');
@@ -54,7 +54,7 @@ function pager({more, next, next_hex: nextHex}, place, {isFirstPage}) {
 // Every path of the tree begins with a slash, which the reader need not type.
 function filterOf({prefix = '', prefix_hex: hex}, {space, scope}) {
   if (hex) return {prefix_hex: hex};
-  const typed = (space === 'tree' && !prefix.startsWith('/') ? '/' : '') + prefix.replace(/\*$/, '');
+  const typed = (space === 'tree' && !prefix.startsWith('/') ? '/' : '') + prefix.trimEnd().replace(/\*$/, '');
   return {prefix: scope.startsWith(typed) ? scope : typed};
 }
 

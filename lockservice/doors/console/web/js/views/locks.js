@@ -55,11 +55,10 @@ function nothing({search, after, after_hex: afterHex}, scope) {
     h('a', {href: addressOf('activity', {prefix: prefix ?? search})}, 'the activity'), ' has its history.');
 }
 
-// "jobs/*" is a prefix, and any other text may stand anywhere.
+// "jobs/*" is a prefix, and any other text may stand anywhere. A search covers all that the reader may read.
 function filterOf(search, scope) {
-  if (!search?.endsWith('*')) return {prefix: scope, search};
-  const prefix = search.slice(0, -1);
-  return {prefix: scope.startsWith(prefix) ? scope : prefix};
+  if (!search) return {prefix: scope};
+  return {readable: true, ...(search.endsWith('*') ? {prefix: search.slice(0, -1)} : {search})};
 }
 
 function showTools({search, scope: chosenScope}, {sort, scope, signal}) {
@@ -68,6 +67,7 @@ function showTools({search, scope: chosenScope}, {sort, scope, signal}) {
     return addressOf('', {...all, sort: all.sort === 'stuck' ? null : all.sort});
   };
   bindSearch(byId('locks-search'), {text: search, scope, signal}, (to) => address({search: to.text, scope: to.scope}));
+  if (search?.trim()) byId('locks-search').querySelector('select').hidden = true;
   update(byId('orders'), Object.entries(ORDERS).map(([order, text]) =>
     h('a', {'href': address({sort: order}), 'aria-current': order === sort && 'true'}, text)));
 }
@@ -80,15 +80,16 @@ export function showLocks({parameters, signal, onShown}) {
   if (scope === undefined) return update(list, empty('You may not read any locks.'));
 
   const page = sort === 'name' && {after: parameters.after, after_hex: parameters.after_hex};
-  const query = {...filterOf(parameters.search, scope), ...page, sort, fold_trees: true, limit: PAGE_ROWS};
+  const search = parameters.search?.trim();
+  const query = {...filterOf(search, scope), ...page, sort, fold_trees: true, limit: PAGE_ROWS};
   const read = reader('api/v1/locks', query, byId('locks-notice'));
   const age = ageShower();
   return pollList(list, read, signal, (answer, {isFirst}) => {
     const {locks, matched, more} = answer;
     const rows = locks.map((lock) => row(lock, age));
-    update(list, rows.length > 0 ? table('locks', 'Locks', COLUMNS, rows) : nothing(parameters, scope),
+    update(list, rows.length > 0 ? table('locks', 'Locks', COLUMNS, rows) : nothing({...parameters, search}, scope),
       pager(answer, {...parameters, sort}));
-    if (isFirst && parameters.search) {
+    if (isFirst && search) {
       announce(`${count(matched ?? locks.length, 'lock')}${more && !matched ? ' and more' : ''} found`);
     }
     onShown();

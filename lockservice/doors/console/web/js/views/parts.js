@@ -106,7 +106,7 @@ export function failureNotice(failure) {
 }
 
 // Returns a function that reads `path` and gives the answer, or null. It keeps `notice` saying why the
-// view is not up to date, if it is not.
+// view is not up to date, if it is not: without a majority, the answer is the server's own copy.
 export function reader(path, query, notice) {
   let staleSince = null;
   update(notice);

@@ -1,10 +1,11 @@
-// One session or lease, with all the locks that it holds or waits for.
+// One session or lease, with all the locks that it holds or waits for, and its keys.
 import {byId, h, update} from '../dom.js';
 import {poll} from '../poll.js';
 import {addressOf} from '../route.js';
 import {duration, number} from '../text.js';
+import {valueOf} from './keys.js';
 import {
-  ageShower, badge, cell, empty, lockLink, modeName, noteOf, origin, reader, stateBadge, table, termsOf,
+  ageShower, badge, cell, empty, lockLink, lockName, modeName, noteOf, origin, reader, stateBadge, table, termsOf,
 } from './parts.js';
 
 const PAGE_ROWS = 100;
@@ -44,6 +45,16 @@ function waitRow(wait, place, age) {
     cell('age', 'waiting', age(key, wait.age_seconds)));
 }
 
+function keysOf({keys, key_count: all}) {
+  const rows = keys?.map((key) => h('tr', {'data-key': `${key.space} ${key.name_hex ?? key.name}`},
+    h('th.key', {scope: 'row'}, h('span.name', lockName(key)),
+      key.space === 'tree' && h('small.muted', ' in the tree')),
+    cell('who', null, valueOf(key))));
+  return rows && h('section',
+    h('div.title', h('h2', 'Keys'), all > rows.length && h('span.muted', `the first ${rows.length} of ${number(all)}`)),
+    table('keys', 'Keys of the session', {key: 'Key', who: 'Value'}, rows));
+}
+
 function pager({more, next, next_hex: nextHex}, {id, after, after_hex: afterHex}) {
   const link = (text, page) => h('a.button', {href: addressOf('session', {id, ...page})}, text);
   return (more || after || afterHex) && h('nav.pager', {'aria-label': 'Pages of locks'},
@@ -60,6 +71,7 @@ export function showSession({parameters, signal, onShown}) {
   byId('session-summary').replaceChildren();
   byId('session').replaceChildren();
   byId('session-waits').replaceChildren();
+  byId('session-keys').replaceChildren();
   poll(signal, REST_MS, async () => {
     const session = await read(signal);
     if (!session) return;
@@ -75,6 +87,7 @@ export function showSession({parameters, signal, onShown}) {
       waits.length > 0 && h('section', h('div.title', h('h2', 'Waits')),
         table('locks', 'Waits of the session', WAIT_COLUMNS, waits.map((wait, place) => waitRow(wait, place, age)))),
       session.more_waits && h('p.muted', 'It waits for more locks than are listed here.'));
+    update(byId('session-keys'), keysOf(session));
     onShown();
   });
 }
