@@ -50,9 +50,10 @@ struct DoorAttempt {
   Blindness blindness = Blindness::kNone;
   bool ends_lease =
       false;  // a late request may yet act on it or the note, so neither is used again
-  bool waives_delay = false;   // some release does without the lock-delay
-  CommandIndex looked_at{};    // the state that the last look has shown, if the door says it
-  bool saw_no_holder = false;  // in that look
+  bool waives_delay = false;          // some release does without the lock-delay
+  CommandIndex looked_at{};           // the state that the last look has shown, if the door says it
+  bool saw_no_holder = false;         // in that look
+  bool has_looked_as_holder = false;  // so it may have read its successor's value
 
   bool may_delete_by_name = false;  // another's key, at the doors of etcd and Consul
   bool campaigns = false;

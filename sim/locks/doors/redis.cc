@@ -162,15 +162,17 @@ std::string SayWithMulti(DoorStep step, DoorAttempt& attempt, Random& random) {
   Words words = CommandFor(step, attempt);
   const std::string& key = attempt.name();
   const std::string ttl = std::to_string(attempt.ttl.count());
+  if (step == DoorStep::kLook && attempt.is_held) attempt.has_looked_as_holder = true;
   if (IsInMulti(attempt)) {
     return (IsWatching(attempt) ? RespOf({"WATCH", key}) : "") + RespOf({"MULTI"}) + RespOf(words) +
            RespOf({"EXEC"});
   }
   if (step == DoorStep::kTry) words = {"SET", key, attempt.note, "NX", "GET", "PXAT", ttl};
   if (step == DoorStep::kLook) words = {"MGET", key};
-  if (step == DoorStep::kRetime)
-    words =
-        attempt.is_blind ? Words{"PEXPIREAT", key, ttl} : Words{"PSETEX", key, ttl, attempt.note};
+  if (step == DoorStep::kRetime && attempt.is_blind) words = {"PEXPIREAT", key, ttl};
+  // As in Redis, a plain SET would replace another's value that its connection has read.
+  if (step == DoorStep::kRetime && !attempt.is_blind && !attempt.has_looked_as_holder)
+    words = {"PSETEX", key, ttl, attempt.note};
   if (step == DoorStep::kRelease && attempt.is_blind) words = {"GETDEL", key};
   return RespOf(words);
 }

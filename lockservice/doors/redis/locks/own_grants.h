@@ -45,7 +45,7 @@ class OwnGrants {
   struct Reading {
     LeaseId lease{};
     std::size_t value_hash = 0;
-    static Reading Of(LeaseId lease, std::string_view value) { return {lease, Hash(value)}; }
+    static Reading Of(LeaseId grant, std::string_view value) { return {grant, Hash(value)}; }
     friend bool operator==(const Reading&, const Reading&) = default;
   };
 
