@@ -7,8 +7,9 @@
 //     | BackupRequest{snapshot, 0}   ->
 //     | <- BackupPart{snapshot, 0, ...}    and so on, from where the last part ended
 //
-// A backup says nothing of the members: its SnapshotInfo has at most kSnapshotLevel, whatever the
-// level of the log. A restored cluster has members of its own, and older programs can read it [U1].
+// A backup says nothing of the members, since a restored cluster has its own. Its SnapshotInfo has
+// kSnapshotLevel, so that older programs can read it [U1]. From kTermsLevel on it has
+// kInstanceLevel, and says which instance it is of [N3].
 //
 // A server that knows no backups closes the connection.
 #pragma once
