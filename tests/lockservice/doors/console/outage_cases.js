@@ -15,7 +15,10 @@ exports.cases = {
     await tab.go();
     await tab.sees('.sentence', 'The cluster is well');
     for (const name of ['n2', 'n3']) await servers('kill', name);
-    await until(async () => (await fetch(`${consoles.n1}livez`)).headers.get('connection') === 'close', 'the cut-off');
+    // At the cut-off, the server also closes the connection that fetch has kept.
+    const isCutOff = () => fetch(`${consoles.n1}livez`)
+      .then((answer) => answer.headers.get('connection') === 'close', () => false);
+    await until(isCutOff, 'the cut-off');
     for (let load = 0; load < LOADS; load += 1) {
       await page.reload();
       await tab.sees('#findings', /n2 and n3 are down|cannot/);
