@@ -98,7 +98,8 @@ struct Confirm {
 
 // S19: the holders' sessions are renewed no more, and their holds end with them. Holds without a
 // session end at once. A grant is broken on all of its names. Gets Released, which counts
-// the holds of this name that are still to end, or kNotHeld.
+// the holds of this name that are still to end, or kNotHeld. A holder without a TTL would go on
+// trusting its lock, so that gets kBusy unless `at_once` is set.
 struct Break {
   static constexpr const char* kName = "Break";
   std::string name{};
