@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/core/first_index.h"
+
 namespace paxos::detail {
 namespace {
 
@@ -27,8 +29,12 @@ bool HasForeignCommands(const ReplicaView& view, const LogPosition& ahead) {
   // [V1] Until an own entry is chosen, a successor may choose older entries in its open slots.
   if (view.learner.position().last_first_ballot != leading->ballot) return false;
   CommandIndex proposed = view.learner.position().last_index;
-  for (const auto& [slot, flight] : leading->window)
+  const bool is_empty = proposed == CommandIndex{};
+  for (const auto& [slot, flight] : leading->window) {
+    if (is_empty)
+      proposed = proposed + FirstIndexIn(*flight.entry).value_or(CommandIndex{}).value();
     proposed = proposed + flight.entry->commands.size();
+  }
   return ahead.last_index > proposed;
 }
 

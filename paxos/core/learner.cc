@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/core/first_index.h"
 
 namespace paxos {
 
@@ -55,8 +56,10 @@ Delivery Learner::Deliver(Slot slot, const SharedEntry& entry) {
   if (std::ssize(digests_) == 2 * kDigestsKept)
     digests_.erase(digests_.begin(), digests_.begin() + kDigestsKept);
   if (position_.levels.core >= kComparingLevel) digests_.push_back(position_.digest);
-  const CommandIndex first = position_.last_index.next();
+  CommandIndex first = position_.last_index.next();
   const EntryStanding standing = position_.Pass(*entry);
+  if (first == CommandIndex{1} && standing == EntryStanding::kInForce)
+    first = detail::FirstIndexIn(*entry).value_or(first);
   const bool may_change =
       standing == EntryStanding::kInForce && position_.levels.core >= kMembersLevel;
   configurations_.Pass(slot, may_change ? ConfigurationOf(*entry) : std::nullopt);  // [M1]

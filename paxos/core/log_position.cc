@@ -4,6 +4,7 @@
 #include <array>
 
 #include "paxos/codec/crc32c.h"
+#include "paxos/core/first_index.h"
 #include "paxos/members/configuration.h"
 
 namespace paxos {
@@ -47,6 +48,8 @@ EntryStanding LogPosition::Pass(const Entry& entry) {
     if (!instance.HasId()) instance = detail::InstanceOf(entry).value_or(instance);  // [N3]
   }
   if (detail::IsKeep(entry)) kept_from = last_index.next();  // [C5]
+  if (last_index == CommandIndex{})
+    last_index = detail::FirstIndexIn(entry).value_or(CommandIndex{1}).prev();
   if (IsForStateMachine(entry)) last_index = last_index + entry.commands.size();
   if (levels.core >= kComparingLevel) digest = DigestBehind(*this, entry);
   return EntryStanding::kInForce;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "paxos/check.h"
+#include "paxos/core/first_index.h"
 #include "paxos/health.h"
 #include "paxos/members/read_replicas.h"
 
@@ -146,7 +147,8 @@ Output Replica::TakeOutput() {
 
 void Replica::Propose(Instant now, ProposalId id, Command command, Urgency urgency) {
   Advance(now);
-  if (IsReserved(command)) return RefuseProposal(id, Refusal::kTooLarge);
+  if (IsReserved(command) && !detail::FirstIndexIn(command))
+    return RefuseProposal(id, Refusal::kTooLarge);
   if (!IsLeading() || stopping_ != Stopping::kNo) return RefuseProposal(id, Refusal::kNotLeader);
   if (leadership_->PushesBack(view(), urgency)) return RefuseProposal(id, Refusal::kOverloaded);
   if (urgency == Urgency::kUser && HasLongQueue(command.size(), detail::Sender::kIdle))

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "paxos/check.h"
+#include "paxos/core/first_index.h"
 
 namespace paxos {
 
@@ -19,7 +20,7 @@ void Upgrade::Note(const Entry& entry) {
   // It may have missed the raise, and accepted only what came behind it.
   if (const auto members = ConfigurationOf(entry)) Require({.core = detail::LevelFor(*members)});
   if (detail::IsComparison(entry)) Require({.core = kComparingLevel});
-  if (detail::IsKeep(entry)) Require({.core = kTermsLevel});
+  if (detail::IsKeep(entry) || detail::FirstIndexIn(entry)) Require({.core = kTermsLevel});
 }
 
 bool Upgrade::MayTakeIn(const Message& message) const {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "paxos/core/first_index.h"
 #include "tests/paxos/values.h"
 
 namespace paxos::learner_test {
@@ -28,6 +29,19 @@ std::vector<Slot> DeliveredSlots(Learner& learner) {
 Delivery DeliverNext(Learner& learner, const SharedEntry& entry) {
   learner.OnChosen(learner.prefix().next(), entry);
   return learner.TakeDeliveries().at(0);
+}
+
+TEST(LearnerTest, OnlyAnOpeningThatIsTheFirstCommandInForceSetsTheIndex) {
+  const auto opening = [](std::uint64_t first) {
+    return detail::OpeningCommand(CommandIndex{first});
+  };
+  EXPECT_EQ(opening(300), ReservedCommand(std::string_view("\1\0from\xac\x02", 8)));
+  Learner learner = Fresh();
+  DeliverNext(learner, E(B(2, 1), {}));
+  DeliverNext(learner, E(B(1, 1), {opening(100)}));
+  EXPECT_EQ(DeliverNext(learner, E(B(2, 1), {opening(200), "a"})).first_index, CommandIndex{200});
+  EXPECT_EQ(DeliverNext(learner, E(B(3, 1), {opening(300)})).first_index, CommandIndex{202});
+  EXPECT_EQ(learner.position().last_index, CommandIndex{202});
 }
 
 // ---- order [C2]
