@@ -63,6 +63,18 @@ std::string detail::RenumberedStateFrom(Token last_token, paxos::CommandIndex la
   return paxos::SessionTable(paxos::SessionTableOptions{}, locks).Snapshot();
 }
 
+std::string detail::StateBeforeOpening(const SavedState& backup, std::uint64_t epochs) {
+  LockTable locks(LockTableOptions{});
+  locks.GoOnFrom(backup.durable->last_token());
+  locks.CopyDurable(*backup.durable, paxos::CommandIndex{});
+  locks.RenumberKeys(epochs);
+  return paxos::SessionTable(paxos::SessionTableOptions{}, locks).Snapshot();
+}
+
+std::uint64_t SavedState::LastNumber() const {
+  return std::max(snapshot.position.last_index.value(), totals.last_token.value());
+}
+
 // Below kRenumbersKeys, and so exact in every JSON reader.
 std::uint64_t SavedState::id() const {
   if (durable->value_count() == 0 && durable->lease_count() == 0 && LocksIn(*durable) == 0)

@@ -20,6 +20,8 @@ struct SavedState {
 
   // For ClusterFile::backup; 0 if nothing is durable.
   [[nodiscard]] std::uint64_t id() const;
+  // The highest number of a token or a command.
+  [[nodiscard]] std::uint64_t LastNumber() const;
   // "2 durable locks and 5 values"
   [[nodiscard]] std::string DurableInWords() const;
 };
@@ -35,8 +37,12 @@ std::string StateFrom(Token last_token);
 std::string StateFrom(Token last_token, paxos::CommandIndex last, const SavedState& backup);
 
 namespace detail {
-// In ClusterFile::backup: the cluster begins with RenumberedStateFrom. Older versions then refuse
-// the backup, since all nodes must begin alike.
+// What is durable in `backup`, for a log whose first command numbers it anew
+// (LockTable::CopyDurable). `epochs` is for LockTable::RenumberKeys.
+std::string StateBeforeOpening(const SavedState& backup, std::uint64_t epochs);
+
+// In ClusterFile::backup of format 2: the cluster begins with RenumberedStateFrom. Older versions
+// then refuse the backup, since all nodes must begin alike.
 inline constexpr std::uint64_t kRenumbersKeys = std::uint64_t{1} << 52;
 // The state of StateFrom, after LockTable::RenumberKeys.
 std::string RenumberedStateFrom(Token last_token, paxos::CommandIndex last,

@@ -197,7 +197,8 @@ RunReport Simulate(const Swarm& swarm, Workload& workload,
   report.events = cluster.queue().events_run();
   report.end = cluster.now();
   report.cluster = cluster.totals();
-  report.commands = cluster.invariants().log().last_index().value();
+  const GlobalLog& log = cluster.invariants().log();
+  report.commands = log.CountUpTo(log.last_index());
   report.void_entries = cluster.invariants().log().void_entries();
   report.network = cluster.network_totals();
   report.faults = cluster.faults();

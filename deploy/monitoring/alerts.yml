@@ -153,7 +153,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has another log than some member."
-          description: Acknowledged commands may be lost. Restore one side with a higher epoch, or fencing tokens can go back.
+          description: Acknowledged commands may be lost. Restore one side as a new cluster, or fencing tokens can go back.
 
       - alert: QuorateStateDiffers
         expr: max by (job, group, member) (quorate_member_state_differs) > 0

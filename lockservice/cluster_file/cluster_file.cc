@@ -24,6 +24,7 @@ namespace {
 
 constexpr std::uint64_t kFormat = 1;
 constexpr std::uint64_t kFormatWithEpoch = 2;
+constexpr std::uint64_t kFormatWithClock = 3;
 constexpr std::uint64_t kIdLimit = std::uint64_t{1} << 53;
 constexpr std::size_t kNameBytesMaxOfNode = 64;
 constexpr std::uint32_t kAlphaMax = 4096;
@@ -71,6 +72,29 @@ Status ValidateDistinct(const std::vector<ClusterNode>& nodes) {
     }
   }
   return Status::Ok();
+}
+
+// The fields that say with which numbers and which state the cluster begins.
+Status ReadBeginning(ObjectReader& reader, std::uint64_t format, ClusterFile& file) {
+  const auto read = [&](const char* field, std::uint64_t since, bool is_needed,
+                        std::uint64_t most) {
+    if (!is_needed && !reader.Has(field)) return std::uint64_t{0};
+    if (format < since) reader.Fail(field, "is not a field of this file");
+    const std::uint64_t number = reader.Number(field);
+    if (number == 0 || number > most)
+      reader.Fail(field, "must be from 1 to " + std::to_string(most));
+    return number;
+  };
+  if (!reader.status().ok()) return reader.status();
+  constexpr std::uint64_t kNumberMax = FirstOfEpoch(kEpochMax) - 1;
+  file.made = read("made", kFormatWithClock, format == kFormatWithClock, kNumberMax);
+  file.above = read("above", kFormatWithClock, false, kNumberMax);
+  file.epoch = static_cast<std::uint32_t>(
+      read("epoch", kFormatWithEpoch, format == kFormatWithEpoch, kEpochMax));
+  file.backup = read("backup", kFormatWithEpoch, false, kIdLimit - 1);
+  if (file.backup != 0 && format == kFormatWithClock && file.above == 0)
+    reader.Fail("above", "is missing, although the file names a backup");
+  return reader.status();
 }
 
 }  // namespace
@@ -150,25 +174,16 @@ Status Validate(const ClusterFile& file) {
 paxos::Result<ClusterFile> ParseClusterFile(std::string_view text) {
   const paxos::Result<json::value> value = ParseJson(ToUtf8(text));
   if (!value.has_value()) return Invalid("the file", "is not JSON: " + value.error().message());
-  ObjectReader reader(*value, "", {"format", "cluster", "alpha", "epoch", "backup", "nodes"});
+  ObjectReader reader(*value, "",
+                      {"format", "cluster", "alpha", "made", "above", "epoch", "backup", "nodes"});
   const std::uint64_t format = reader.Number("format");
-  if (reader.status().ok() && format != kFormat && format != kFormatWithEpoch)
-    return Invalid("format", "is " + std::to_string(format) + ", this program knows 1 and 2");
-  for (const char* field : {"epoch", "backup"}) {
-    if (format == kFormat && reader.Has(field))
-      return Invalid(field, "is not a field of this file");
-  }
+  if (reader.status().ok() && (format < kFormat || format > kFormatWithClock))
+    return Invalid("format", "is " + std::to_string(format) + ", this program knows 1 to 3");
   ClusterFile file;
   file.cluster = paxos::ClusterId(reader.Number("cluster"));
   const std::uint64_t alpha = reader.Number("alpha");
   file.alpha = alpha > kAlphaMax ? 0 : static_cast<std::uint32_t>(alpha);
-  if (format == kFormatWithEpoch) {
-    const std::uint64_t epoch = reader.Number("epoch");
-    if (reader.status().ok() && (epoch == 0 || epoch > kEpochMax))
-      return Invalid("epoch", "must be from 1 to " + std::to_string(kEpochMax));
-    file.epoch = static_cast<std::uint32_t>(epoch);
-    if (reader.Has("backup")) file.backup = reader.Number("backup");
-  }
+  if (Status read = ReadBeginning(reader, format, file); !read.ok()) return read;
   const json::array* nodes = reader.Array("nodes");
   if (nodes == nullptr) return reader.status();
   for (std::size_t i = 0; i < nodes->size(); ++i) {
@@ -182,13 +197,16 @@ paxos::Result<ClusterFile> ParseClusterFile(std::string_view text) {
 
 // Laid out by hand: this file is for people to read and compare.
 std::string ToJson(const ClusterFile& file) {
-  const bool has_epoch = file.epoch != 0;
-  std::string out = "{\n  \"format\": " + std::to_string(has_epoch ? kFormatWithEpoch : kFormat) +
-                    ",\n  \"cluster\": " + std::to_string(file.cluster.value()) +
-                    ",\n  \"alpha\": " + std::to_string(file.alpha) +
-                    (has_epoch ? ",\n  \"epoch\": " + std::to_string(file.epoch) : "") +
-                    (file.backup != 0 ? ",\n  \"backup\": " + std::to_string(file.backup) : "") +
-                    ",\n  \"nodes\": [";
+  const std::uint64_t older = file.epoch != 0 ? kFormatWithEpoch : kFormat;
+  const auto field = [](const std::string& name, std::uint64_t number) {
+    return number == 0 ? "" : ",\n  \"" + name + "\": " + std::to_string(number);
+  };
+  std::string out =
+      "{\n  \"format\": " + std::to_string(file.made != 0 ? kFormatWithClock : older) +
+      ",\n  \"cluster\": " + std::to_string(file.cluster.value()) +
+      ",\n  \"alpha\": " + std::to_string(file.alpha) + field("made", file.made) +
+      field("above", file.above) + field("epoch", file.epoch) + field("backup", file.backup) +
+      ",\n  \"nodes\": [";
   for (std::size_t i = 0; i < file.nodes.size(); ++i) {
     out += i == 0 ? "\n" : ",\n";
     out += "    " + ToJson(file.nodes[i]);

@@ -2,18 +2,21 @@
 // `lockd genesis`, the same on each of them, read at each start. Later members stand in the log.
 //
 //   {
-//     "format": 1,
+//     "format": 3,
 //     "cluster": 184467440737,
 //     "alpha": 64,
+//     "made": 1798761600000000,
 //     "nodes": [
 //       {"name": "n1", "id": 70368744177, "peer": "10.0.0.1:7101", "client": "10.0.0.1:7201"},
 //       ...
 //     ]
 //   }
 //
-// That of a cluster which was restored from a backup has format 2, and `"epoch": 3` behind alpha.
-// If it keeps values or durable locks from there, `"backup": 4711` follows; older programs refuse
-// it.
+// That of a cluster which takes the place of a lost one also has `"above"`, `"epoch"`, or both. If
+// it keeps values or durable locks from a backup, `"backup": 4711` follows.
+//
+// Releases up to 0.6 wrote format 1, which has none of these four, and for a restored cluster
+// format 2, which has `"epoch"` and perhaps `"backup"`. They refuse format 3.
 //
 // A node may have a `"priority"`, which release 0.3 refuses.
 //
@@ -38,7 +41,7 @@
 
 namespace lockservice {
 
-// Commands and tokens of an epoch are numbered from epoch * 2^48 on, and stay below 2^53.
+// Commands and tokens of an epoch are not below epoch * 2^48, and stay below 2^53.
 inline constexpr std::uint32_t kEpochMax = 31;
 constexpr std::uint64_t FirstOfEpoch(std::uint32_t epoch) { return std::uint64_t{epoch} << 48; }
 // Of a command's index, or of a token.
@@ -60,16 +63,24 @@ struct ClusterFile {
   paxos::ClusterId cluster{};
   std::uint32_t alpha = paxos::ReplicaOptions{}.alpha;  // rule M1
   std::vector<ClusterNode> nodes{};
-  // Tells this cluster's commands and tokens from those of the clusters that it goes on from (S24);
-  // 0: it was not restored.
+  // The cluster begins in this epoch or a later one; in format 2, exactly at it. 0: none was named.
   std::uint32_t epoch = 0;
   // Names the backup whose values and durable locks all nodes begin with; 0: they begin empty.
   std::uint64_t backup = 0;
+  // When the file was made, in microseconds since 1970. 0: it has format 1 or 2.
+  std::uint64_t made = 0;
+  // The highest number of a token or a command in the backup. 0: there is no backup.
+  std::uint64_t above = 0;
   friend bool operator==(const ClusterFile&, const ClusterFile&) = default;
 
   [[nodiscard]] const ClusterNode* FindById(paxos::NodeId id) const;
   [[nodiscard]] const ClusterNode* FindByName(std::string_view name) const;
   [[nodiscard]] paxos::Membership membership() const;
+  // Its directories must be made by `lockd restore`.
+  [[nodiscard]] bool IsForRestore() const { return epoch != 0 || above != 0; }
+  // Format 2: all founders begin with a state at FirstOfEpoch, so no leader chooses a number.
+  [[nodiscard]] bool BeginsAtItsEpoch() const { return made == 0 && epoch != 0; }
+  [[nodiscard]] bool BeginsWithSnapshot() const { return BeginsAtItsEpoch() || backup != 0; }
   // What may not differ between its copies, nor change [M1].
   [[nodiscard]] paxos::GenesisDigest genesis() const;
 };

@@ -64,12 +64,12 @@ struct KeyFeed {
   const EventLog& events;                      // of all names too
   std::uint32_t level = kLockTableLevel;       // that the log has reached
   lockservice::detail::RedisMaster redis_master{};
+  Revision first{};  // as LockTable::first_token
   const lockservice::detail::KeyHistory& history = store.history();
 
   // As `oldest`, for KeyHistory::ForWatchers.
   [[nodiscard]] Revision oldest_for_watchers() const {
-    return std::max(history.forgotten_here(),
-                    Revision{oldest.value() - oldest.value() % kTokensPerEpoch});
+    return std::max(history.forgotten_here(), first);
   }
 };
 

@@ -59,6 +59,7 @@ struct ServerFacts {
   std::string version{};
   StatusResult status{};
   Totals totals{};
+  Token first_token{};
   std::uint64_t leases = 0;
   std::uint64_t values = 0;
   std::uint64_t value_bytes = 0;

@@ -4,6 +4,7 @@
 
 #include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/cluster_file/cluster_file_genesis.h"
+#include "lockservice/cluster_file/first_number.h"
 #include "lockservice/lockd/directory/serial.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/new_disk.h"
@@ -43,6 +44,16 @@ Status SetPriority(const std::string& text, ClusterFile& file) {
               ": must be NAME=NUMBER, with the name of a --node and a number from 0 up"};
 }
 
+Status NameBackup(const std::string& path, ClusterFile& file) {
+  const paxos::Result<SavedState> backup = ReadBackup(path);
+  if (!backup.has_value()) return backup.error();
+  file.backup = backup->id();
+  file.above = std::max<std::uint64_t>(backup->LastNumber(), 1);
+  if (EpochOf(file.above) < kEpochMax) return Status::Ok();
+  return {ErrorCode::kInvalidArgument,
+          path + " is of the last epoch, so no cluster can begin above its tokens"};
+}
+
 }  // namespace
 
 ExitCode Genesis(const GenesisFlags& flags) {
@@ -50,11 +61,9 @@ ExitCode Genesis(const GenesisFlags& flags) {
   file.cluster = paxos::ClusterId(DrawId());
   if (flags.alpha != 0) file.alpha = flags.alpha;
   file.epoch = flags.epoch;
+  file.made = ClockAsNumber();
   if (!flags.backup.empty()) {
-    const paxos::Result<SavedState> backup = ReadBackup(flags.backup);
-    if (!backup.has_value()) return Complain(backup.error());
-    file.backup = backup->id();
-    if (backup->durable->value_count() > 0) file.backup |= detail::kRenumbersKeys;
+    if (Status named = NameBackup(flags.backup, file); !named.ok()) return Complain(named);
   }
   for (const std::string& text : flags.nodes) {
     paxos::Result<ClusterNode> node = ParseNodeFlag(text);
@@ -87,13 +96,19 @@ ExitCode Genesis(const GenesisFlags& flags) {
     ErrorLines().Write("lockd: warning: " + warning);
   std::printf("cluster %s of %zu nodes: %s\n", ShortText(file.cluster).c_str(), file.nodes.size(),
               flags.out.c_str());
+  if (const std::uint64_t first = FirstNumberOf(file, file.made); first != file.made) {
+    std::printf(
+        "its tokens begin ahead of the clock, in epoch %u. To replace this cluster, give `lockd "
+        "genesis` one of its own backups, or a higher --epoch\n",
+        EpochOf(first));
+  }
   return ExitCode::kOk;
 }
 
 ExitCode Init(const InitFlags& flags) {
   const paxos::Result<NewDisk> disk = PlanDisk(flags.cluster_file, flags.name);
   if (!disk.has_value()) return Complain(disk.error());
-  if (disk->file.epoch != 0) {
+  if (disk->file.IsForRestore()) {
     return Complain({ErrorCode::kInvalidArgument,
                      flags.cluster_file + " is that of a cluster in place of a lost one: make its "
                                           "directories with `lockd restore`"});

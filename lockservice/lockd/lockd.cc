@@ -104,16 +104,16 @@ CLI::App* AddGenesis(CLI::App& app, GenesisFlags& flags) {
       ->transform(WithoutLeadingZeros);
   genesis
       ->add_option("--epoch", flags.epoch,
-                   "For a cluster that `lockd restore` makes from a backup: a number from 1 to 31, "
-                   "higher than that of every cluster before it")
+                   "Tokens begin no lower than this times 2^48, from 1 to 31. It is needed only if "
+                   "earlier tokens were ahead of the clock in microseconds, and --from does not "
+                   "show that")
       ->transform(WithoutLeadingZeros)
       ->check(CLI::Range(std::uint32_t{1}, kEpochMax));
   genesis
       ->add_option(
           "--from", flags.backup,
-          "With --epoch: the backup whose values and durable locks the cluster begins with")
-      ->check(WhyNoFile)
-      ->needs("--epoch");
+          "For `lockd restore`: the backup whose values and durable locks the cluster begins with")
+      ->check(WhyNoFile);
   return genesis;
 }
 
@@ -174,13 +174,12 @@ CLI::App* AddRestore(CLI::App& app, RestoreFlags& flags) {
       "and durable locks come from the backup");
   restore->footer(R"(
 A new cluster in place of a lost one, whose servers must never start again:
-  lockd genesis --epoch 1 --from BACKUP --out cluster.json --node n1=127.0.0.1:7101,127.0.0.1:7201
+  lockd genesis --from BACKUP --out cluster.json --node n1=127.0.0.1:7101,127.0.0.1:7201
   lockd restore --cluster cluster.json --name n1 --dir data-n1 --from BACKUP --stopped-for 25h
 
 Exit codes: those of lockd (lockd --help); 75 if it is too early.
 )");
-  restore->add_option("--cluster", flags.cluster_file, "Cluster file, made with `genesis --epoch`")
-      ->required();
+  restore->add_option("--cluster", flags.cluster_file, "The new cluster's file")->required();
   restore->add_option("--name", flags.name, "Which node of it")->required();
   restore->add_option("--dir", flags.directory, "Directory to make; must not exist, or be empty")
       ->required();
@@ -191,9 +190,7 @@ Exit codes: those of lockd (lockd --help); 75 if it is too early.
   restore
       ->add_option("--from", flags.backup,
                    "A backup of `lockctl snapshot save` or `lockd salvage`, if there is one: the "
-                   "same as for "
-                   "`genesis`. It is compared with the "
-                   "epoch and the longest TTL")
+                   "same as for `genesis`")
       ->check(WhyNoFile);
   restore
       ->add_option("--stopped-for", flags.stopped_for_ms,

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "lockservice/cluster_file/cluster_file.h"
+#include "lockservice/cluster_file/first_number.h"
 #include "lockservice/lockd/directory/serial.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/new_disk.h"
@@ -44,7 +45,7 @@ Status CheckNobodyBelieves(const RestoreFlags& flags) {
 }
 
 // What it says of the old cluster must agree with what the new one is told.
-Status CheckBackup(const RestoreFlags& flags, const SavedState& backup, std::uint32_t new_epoch) {
+Status CheckBackup(const RestoreFlags& flags, const SavedState& backup, const ClusterFile& file) {
   if (backup.longest_ttl > milliseconds{flags.longest_ttl_ms} && !flags.abandons_longer_ttls) {
     return {ErrorCode::kInvalidArgument,
             "the backup has a session or a lease with a TTL of " +
@@ -53,12 +54,12 @@ Status CheckBackup(const RestoreFlags& flags, const SavedState& backup, std::uin
                 "sooner, stop the clients with "
                 "such TTLs, and add --abandon-longer-ttls"};
   }
-  const std::uint32_t epoch = EpochOf(
-      std::max(backup.snapshot.position.last_index.value(), backup.totals.last_token.value()));
-  if (epoch < new_epoch) return Status::Ok();
+  const std::uint64_t first =
+      file.BeginsAtItsEpoch() ? FirstOfEpoch(file.epoch) : FirstNumberOf(file, file.made);
+  if (backup.LastNumber() < first) return Status::Ok();
   return {ErrorCode::kInvalidArgument,
-          "the backup is of epoch " + std::to_string(epoch) +
-              ": the new cluster needs a higher one than every cluster before it"};
+          "the new cluster might repeat tokens of the backup: make the cluster file with `lockd "
+          "genesis --from BACKUP`"};
 }
 
 // The nodes of a cluster must begin alike, so its file says which backup they begin with.
@@ -69,14 +70,15 @@ Status CheckIsTheNamedBackup(const SavedState& backup, const ClusterFile& file) 
             "--from must name the backup that `lockd genesis --from` was given"};
   return {ErrorCode::kInvalidArgument, "the backup has " + backup.DurableInWords() +
                                            ", which every node must begin with: make the cluster "
-                                           "file with `lockd genesis --epoch N --from BACKUP`"};
+                                           "file with `lockd genesis --from BACKUP`"};
 }
 
 // The log begins behind slot 1, for which this state stands. A backup without anything durable
 // leaves no trace in it, so each node may be restored from another one of those.
-SnapshotInfo FirstSnapshot(std::uint32_t epoch, const SavedState& backup) {
+SnapshotInfo FirstSnapshot(const ClusterFile& file, const SavedState& backup) {
   SnapshotInfo first{paxos::Slot{1}};
-  first.position.last_index = paxos::CommandIndex{FirstOfEpoch(epoch)};
+  if (file.BeginsAtItsEpoch())
+    first.position.last_index = paxos::CommandIndex{FirstOfEpoch(file.epoch)};
   first.position.levels.core = paxos::kSnapshotLevel;
   if (backup.id() == 0) return first;
   first.position.levels.machine = backup.durable->LevelOfCopy();
@@ -85,6 +87,7 @@ SnapshotInfo FirstSnapshot(std::uint32_t epoch, const SavedState& backup) {
 }
 
 std::string FirstState(const ClusterFile& file, const SavedState& backup) {
+  if (!file.BeginsAtItsEpoch()) return detail::StateBeforeOpening(backup, std::max(file.epoch, 1U));
   const Token token{FirstOfEpoch(file.epoch)};
   const paxos::CommandIndex index{token.value()};
   if (backup.id() == 0) return StateFrom(token);
@@ -93,9 +96,10 @@ std::string FirstState(const ClusterFile& file, const SavedState& backup) {
 }
 
 Status MakeDirectory(const RestoreFlags& flags, const NewDisk& plan, const SavedState& backup) {
-  const std::uint32_t epoch = plan.file.epoch;
+  if (!plan.file.BeginsWithSnapshot())
+    return MakeNotedDisk(flags.cluster_file, plan, flags.directory);
   const std::string state = FirstState(plan.file, backup);
-  const SnapshotInfo first = Describe(FirstSnapshot(epoch, backup), state);
+  const SnapshotInfo first = Describe(FirstSnapshot(plan.file, backup), state);
   return MakeNotedDisk(flags.cluster_file, plan, flags.directory, [&](const std::string& draft) {
     return paxos::service::detail::StoreFirstState(draft, plan.identity, first,
                                                    paxos::StateSource(state));
@@ -107,17 +111,15 @@ Status MakeDirectory(const RestoreFlags& flags, const NewDisk& plan, const Saved
 ExitCode Restore(const RestoreFlags& flags) {
   const paxos::Result<NewDisk> plan = PlanDisk(flags.cluster_file, flags.name);
   if (!plan.has_value()) return Complain(plan.error());
-  const std::uint32_t epoch = plan->file.epoch;
-  if (epoch == 0) {
-    return Complain(
-        {ErrorCode::kInvalidArgument,
-         "cluster file " + flags.cluster_file +
-             " is not for a restored cluster: make one with `lockd genesis --epoch N`"});
+  if (plan->file.made == 0 && !plan->file.IsForRestore()) {
+    return Complain({ErrorCode::kInvalidArgument,
+                     "cluster file " + flags.cluster_file +
+                         " is not for a restored cluster: make a new one with `lockd genesis`"});
   }
   const paxos::Result<SavedState> backup =
       flags.backup.empty() ? SavedState{} : ReadBackup(flags.backup);
   if (!backup.has_value()) return Complain(backup.error());
-  if (Status unfit = CheckBackup(flags, *backup, epoch); !unfit.ok()) return Complain(unfit);
+  if (Status unfit = CheckBackup(flags, *backup, plan->file); !unfit.ok()) return Complain(unfit);
   if (Status other = CheckIsTheNamedBackup(*backup, plan->file); !other.ok())
     return Complain(other);
   if (Status late = CheckNobodyBelieves(flags); !late.ok()) return Complain(late);
@@ -130,10 +132,8 @@ ExitCode Restore(const RestoreFlags& flags) {
   }
   const std::string kept =
       backup->id() == 0 ? "no lock is held" : "it begins with " + backup->DurableInWords();
-  std::printf(
-      "%s is the disk of %s, in a cluster of epoch %s: tokens continue above those of all lower "
-      "epochs, and %s\n",
-      flags.directory.c_str(), flags.name.c_str(), std::to_string(epoch).c_str(), kept.c_str());
+  std::printf("%s is the disk of %s: tokens continue above those of the old cluster, and %s\n",
+              flags.directory.c_str(), flags.name.c_str(), kept.c_str());
   if (backup->id() != 0)
     std::puts(
         "Durable locks and values are as the backup has them: those taken or written since are "

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cli/version.h"
+#include "lockservice/cluster_file/first_number.h"
 #include "lockservice/lockd/directory/notes.h"
 #include "lockservice/lockd/directory/serial.h"
 #include "lockservice/lockd/doors.h"
@@ -61,6 +62,12 @@ ServerOptions OptionsOf(const RunPlan& plan, const ServeFlags& flags) {
   options.replica.life = paxos::net::DrawFromSystem();
   for (const ClusterNode& node : plan.nodes)
     options.nodes[node.id] = ServerIdentity{node.name, ShortText(node.client)};
+  if (plan.founding && !plan.founding->BeginsAtItsEpoch()) {
+    options.first_index = [file = *plan.founding] {
+      return paxos::CommandIndex{FirstNumberOf(file, ClockAsNumber())};
+    };
+    options.may_have_older_founders = plan.founding->made == 0;
+  }
   return options;
 }
 
@@ -137,7 +144,7 @@ class Lockd final {
     server_.TakeStatusFrom([this] { return shell_.status(); });
     if (!recovered.ok()) return WithAdvice(recovered, plan_.patient());
     const bool is_begun = server_.node().replica().compaction().newest().mark != paxos::Slot{};
-    if (!plan_.begins_with_snapshot || is_begun) return recovered;
+    if (!plan_.BeginsWithSnapshot() || is_begun) return recovered;
     return {ErrorCode::kDamaged,
             "the directory lacks the state that its cluster goes on from: `lockd restore` was not "
             "finished. Remove the directory, and restore it again"};
@@ -289,7 +296,7 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   starting.reset();
   if (Status opened = lockd->OpenPorts(); !opened.ok())
     return CannotStart(ExitCode::kSystem, opened);
-  spdlog::info("node {} of cluster {}: peers on {}, clients on {}, {} commands applied",
+  spdlog::info("node {} of cluster {}: peers on {}, clients on {}, commands applied up to {}",
                plan.self.id.value(), plan.cluster.value(), ShortText(plan.listen_peer),
                ShortText(plan.listen_client), lockd->server().applied().value());
   if (const char* warning = paxos::cli::UnoptimizedWarning()) spdlog::warn("{}", warning);

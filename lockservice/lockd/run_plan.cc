@@ -181,7 +181,7 @@ paxos::Result<RunPlan> PlanOfDisk(const ServeFlags& flags, const std::optional<C
       return RunPlan{.directory = flags.directory,
                      .cluster = file->cluster,
                      .genesis = {file->alpha, file->membership()},
-                     .begins_with_snapshot = file->epoch != 0,
+                     .founding = file,
                      .nodes = file->nodes,
                      .self = *founder};
     }

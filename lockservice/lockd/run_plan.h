@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,7 +18,7 @@ struct RunPlan {
   paxos::ClusterId cluster{};
   paxos::Genesis genesis{};
   bool has_joined = false;
-  bool begins_with_snapshot = false;  // it is a founder of a restored cluster
+  std::optional<ClusterFile> founding{};  // none: it has joined
   // This one among them: the founders, or the members when it joined. The log has later ones.
   std::vector<ClusterNode> nodes{};
   ClusterNode self{};
@@ -28,6 +29,9 @@ struct RunPlan {
   std::size_t clients_per_address_max = 0;
   DoorPlan doors{};
 
+  [[nodiscard]] bool BeginsWithSnapshot() const {
+    return founding && founding->BeginsWithSnapshot();
+  }
   [[nodiscard]] Patient patient() const {
     return {directory, self.name, EndpointsOf(nodes, self.id)};
   }

@@ -13,10 +13,13 @@
 
 namespace lockservice {
 
-// Fencing token (S04): restore epoch in the upper 16 bits, then a grant counter. Strictly grows
-// over all grants of the cluster, never reused. 0 is no token.
+// Fencing token (S04): a counter of grants, which begins above the tokens of earlier clusters (S24)
+// and stays below 2^53. Strictly grows over all grants of the cluster, never reused. 0 is no token.
 using Token = paxos::StrongId<struct TokenTag>;
 inline constexpr std::uint64_t kTokensPerEpoch = std::uint64_t{1} << 48;
+// The clock in July 2023, in microseconds. No cluster that begins at the clock begins lower.
+inline constexpr Token kLeastOpening{6 * kTokensPerEpoch};
+inline constexpr Token kTokenLimit{std::uint64_t{1} << 53};
 
 // Distinguishes handles of one session (S10); never a thread id.
 using OwnerId = paxos::StrongId<struct OwnerTag>;

@@ -25,13 +25,16 @@ namespace lockservice {
 // events show it as their session.
 using LeaseId = paxos::SessionId;
 
-// A command opens up to kClaimsMax leases. No log gets as long as the ids of the further ones, and
-// JavaScript still has them exactly.
+// A command opens up to kClaimsMax leases. No log gets as long as the ids of the further ones.
 constexpr LeaseId NthLease(LeaseId first, std::size_t nth) {
   return LeaseId{first.value() + (std::uint64_t{nth} << 47)};
 }
-constexpr LeaseId FirstOfItsCommand(LeaseId lease) {
-  return LeaseId{lease.value() % NthLease({}, 1).value()};
+// `first_token` is the cluster's, from which its commands are numbered too. An id that the cluster
+// cannot have given out stays as it is.
+constexpr LeaseId FirstOfItsCommand(LeaseId lease, Token first_token) {
+  const std::uint64_t first = first_token.value();
+  if (first != 0 && lease.value() - first >= NthLease({}, kClaimsMax).value()) return lease;
+  return LeaseId{first + (lease.value() - first) % NthLease({}, 1).value()};
 }
 
 inline constexpr std::chrono::milliseconds kEndless{0};  // as a TTL (time to live)

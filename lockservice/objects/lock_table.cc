@@ -16,6 +16,12 @@ using paxos::LateReply;
 
 // The layout below kObjectsLevel begins with a token, and no number is written as these two bytes.
 constexpr std::string_view kLayoutFollows{"\x80\x00", 2};
+// In place of a layout: the opening token follows, and then a snapshot of any layout.
+constexpr std::string_view kOpeningFollows{"\x80\x00\x00", 3};
+
+// ZooKeeper's sequence numbers have 31 bits, so a restore can skip only so many of them.
+constexpr std::uint64_t kSkippedPerEpoch = 10'000'000;
+constexpr std::uint64_t kTokensPerSkipped = 500'000;  // two for each second of the clock
 
 // From kRenewalsLevel on, a snapshot ends with numbered sections, in ascending order and each only
 // if it has something to say. So a new section leaves the bytes of the others as they are.
@@ -132,7 +138,12 @@ struct LookUp {
   // Below kObjectsLevel there is nothing to tell, and the reader stays where it is.
   QueryReply operator()(const ReadEvents& read) const {
     if (!table.events.is_started()) return EventPage{.through = read.after};
-    return table.events.Read(read, table.now.index);
+    EventPage page = table.events.Read(read, table.now.index);
+    // Nothing has happened before the opening of a cluster that began empty.
+    const paxos::CommandIndex opening{table.locks.opening_token().value()};
+    if (read.after == EventPosition{} && table.events.forgotten().index < opening)
+      page.compacted = false;
+    return page;
   }
   template <detail::OneOf<Check, GetLock, ListLocks, ListModes, GetQueue, GetSession, GetTotals,
                           DescribeLock>
@@ -233,12 +244,33 @@ LockTable::~LockTable() = default;
 // ---- commands -------------------------------------------------------------------------------
 
 void LockTable::BeforeCommand(const paxos::ApplyContext& context) {
+  if (parts_->now.index == paxos::CommandIndex{} && context.index.value() >= kTokensPerEpoch) {
+    // A snapshot of the first level has no index, and one of a restored cluster has a token.
+    if (last_token() == Token{} || parts_->events.is_started()) Open(context.index);
+  }
   parts_->now = context;
   if (context.levels.machine >= kObjectsLevel && !parts_->events.is_started()) {
-    const bool has_past = last_token() != Token{};
-    parts_->events.Start(has_past ? EndOf(context.index.prev()) : EventPosition{});
+    const Token opening = parts_->locks.opening_token();
+    const paxos::CommandIndex first{last_token() == opening ? opening.value()
+                                                            : context.index.value()};
+    parts_->events.Start(first == paxos::CommandIndex{} ? EventPosition{} : EndOf(first.prev()));
   }
   parts_->values.keys().Revise();
+}
+
+// [S24] Here, and not in `lockd restore`, since one cluster file may be used twice.
+void LockTable::Open(paxos::CommandIndex first) {
+  const Token opening{first.value()};
+  LockTable opened(parts_->options);
+  opened.GoOnFrom(std::max(opening, last_token()));
+  opened.parts_->locks.set_opening_token(opening);
+  if (parts_->events.is_started()) {
+    opened.CopyDurable(*this, first);
+    const std::uint64_t since = std::max(last_token(), kLeastOpening).value();
+    opened.parts_->values.keys().Renumber((std::max(first.value(), since) - since) /
+                                          kTokensPerSkipped);
+  }
+  Swap(opened);
 }
 
 paxos::CallOutcome LockTable::Apply(const paxos::CallContext& context, std::string_view payload) {
@@ -332,9 +364,15 @@ std::optional<KeyPage> LockTable::Read(const ReadKeys& read) const {
   return detail::Read(parts_->values.keys(), read);
 }
 
-Revision LockTable::oldest_revision() const {
+// A log without an opening has begun at 0, or at its epoch.
+Token LockTable::first_token() const {
+  if (const Token opening = parts_->locks.opening_token(); opening != Token{}) return opening;
   const std::uint64_t newest = last_token().value();
-  return std::max(key_history().forgotten(), Revision{newest - newest % kTokensPerEpoch});
+  return Token{newest - newest % kTokensPerEpoch};
+}
+
+Revision LockTable::oldest_revision() const {
+  return std::max(key_history().forgotten(), first_token());
 }
 
 std::size_t LockTable::SearchCostOf(const Query& query) const {
@@ -396,11 +434,15 @@ const detail::KeyStore& LockTable::key_store() const { return parts_->values.key
 std::string LockTable::Snapshot() const {
   std::string bytes;
   paxos::BinaryWriter writer(&bytes);
+  if (parts_->locks.opening_token() != Token{}) {
+    bytes = kOpeningFollows;
+    writer.Write(parts_->locks.opening_token());
+  }
   if (!parts_->events.is_started()) {
     parts_->locks.SaveExclusive(writer);
     return bytes;
   }
-  bytes = kLayoutFollows;
+  bytes += kLayoutFollows;
   std::uint32_t layout = parts_->leases.size() > 0 ? kLeasesLevel : kObjectsLevel;
   const bool has_renewals = parts_->leases.HasRenewals();
   const detail::OriginSet& origins = parts_->locks.origins();
@@ -456,6 +498,13 @@ std::string LockTable::Snapshot() const {
 }
 
 paxos::Status LockTable::Restore(std::string_view snapshot) {
+  Token opening;
+  if (snapshot.starts_with(kOpeningFollows)) {
+    paxos::BinaryReader head(snapshot.substr(kOpeningFollows.size()));
+    head.Read(opening);
+    if (!head.ok()) return head.status().Annotate("restore locks");
+    snapshot.remove_prefix(snapshot.size() - head.remaining());
+  }
   const bool has_layout = snapshot.starts_with(kLayoutFollows);
   paxos::BinaryReader reader(snapshot.substr(has_layout ? kLayoutFollows.size() : 0));
   std::uint32_t layout = kObjectsLevel;
@@ -465,6 +514,8 @@ paxos::Status LockTable::Restore(std::string_view snapshot) {
   auto parts = std::make_unique<LockTableParts>(parts_->options);
   const char* flaw =
       has_layout ? LoadParts(*parts, layout, reader) : parts->locks.LoadExclusive(reader);
+  if (flaw == nullptr && opening > parts->locks.last_token()) flaw = "tokens below the opening";
+  parts->locks.set_opening_token(opening);
   if (flaw == nullptr) reader.ExpectEnd();
   if (!reader.ok()) return reader.status().Annotate("restore locks");
   if (flaw != nullptr) return {paxos::ErrorCode::kDamaged, std::string("restore locks: ") + flaw};
@@ -492,7 +543,9 @@ void LockTable::CopyDurable(const LockTable& from, paxos::CommandIndex last) {
     parts_->values.keys().ForgetHistory();
 }
 
-void LockTable::RenumberKeys(std::uint64_t epochs) { parts_->values.keys().Renumber(epochs); }
+void LockTable::RenumberKeys(std::uint64_t epochs) {
+  parts_->values.keys().Renumber(epochs * kSkippedPerEpoch);
+}
 
 std::uint32_t LockTable::LevelOfCopy() const {
   if (parts_->leases.NeedsHoldersLevel()) return kHoldersLevel;

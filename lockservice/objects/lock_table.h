@@ -80,7 +80,8 @@ class LockTable final : public paxos::SessionStateMachine {
   // An empty table grants tokens above `last` (S24).
   void GoOnFrom(Token last);
   // After GoOnFrom: takes the durable locks and endless leases of `from` under new tokens, and its
-  // keys that end with no other session or lease. The log goes on behind `last`.
+  // keys that end with no other session or lease. The log goes on behind `last`. If that is 0, it
+  // must begin with an opening (paxos/core/first_index.h), at which all is numbered anew.
   void CopyDurable(const LockTable& from, paxos::CommandIndex last);
   // After CopyDurable: every key counts as written by the restore, and sequence numbers skip ahead.
   // Clients may have seen changes that the backup lacks. `epochs` have passed since the backup.
@@ -94,6 +95,10 @@ class LockTable final : public paxos::SessionStateMachine {
 
   // None: ReadKeys::at is before oldest_revision().
   [[nodiscard]] std::optional<KeyPage> Read(const ReadKeys& read) const;
+
+  // This cluster's tokens and revisions are above it, and its commands not below. Those of the
+  // clusters before it are lower (S24).
+  [[nodiscard]] Token first_token() const;
 
   // The history has every change after it. None from before a restore (S24) is known.
   [[nodiscard]] Revision oldest_revision() const;
@@ -132,6 +137,7 @@ class LockTable final : public paxos::SessionStateMachine {
  private:
   friend class detail::Inventory;
 
+  void Open(paxos::CommandIndex first);
   std::vector<paxos::LateReply> End(const paxos::ApplyContext& context,
                                     const std::vector<paxos::SessionId>& ended, Change how);
   std::vector<paxos::LateReply> Serve();

@@ -14,6 +14,7 @@
 #include "lockservice/server/log_share.h"
 #include "lockservice/server/older_clients.h"
 #include "paxos/codec/archive.h"
+#include "paxos/core/first_index.h"
 #include "paxos/health.h"
 #include "paxos/session/in_order.h"
 
@@ -100,8 +101,31 @@ paxos::Status Server::Start(
   return calls_.Start(now, replay_progress);
 }
 
+// [S24] Before whatever may propose. If a recovered opening comes first, this one does nothing.
+void Server::OpenLogIfEmpty(Instant now) {
+  if (applied() != paxos::CommandIndex{} || !options_.first_index || !calls_.IsLeading()) return;
+  const paxos::Replica& replica = node().replica();
+  if (opened_in_ == replica.proposer().ballot()) return;
+  const auto is_older = [&](paxos::NodeId founder) {
+    return replica.upgrade().LevelsOf(founder).core < paxos::kTermsLevel;
+  };
+  if (options_.may_have_older_founders &&
+      std::ranges::any_of(options_.replica.membership.voters(), is_older))
+    return;
+  opened_in_ = replica.proposer().ballot();
+  constexpr paxos::ProposalId kOfNoRequest{};
+  node().Propose(now, kOfNoRequest, paxos::detail::OpeningCommand(options_.first_index()),
+                 Urgency::kDuty);
+}
+
+bool Server::AwaitsOpening() const {
+  return applied() == paxos::CommandIndex{} && options_.first_index &&
+         (opened_in_ || !options_.may_have_older_founders);
+}
+
 void Server::Drain(Instant now) {
   now_ = now;
+  OpenLogIfEmpty(now);
   calls_.Drain(now);
   gate_.TellOfNewInstance();
   for (const auto& due : watchers_.TakeDue(now, locks_.events())) AnswerRead(due.asker, due.read);
@@ -160,6 +184,7 @@ void Server::SetOrigin(ConnectionId connection, Origin origin) {
 
 void Server::Serve(Instant now, ConnectionId from, Request&& request) {
   now_ = now;
+  OpenLogIfEmpty(now);
   if (request.id == paxos::detail::kTieRequest) return OnTies(from, request.body);
   if (gate_.HasUncheckedTies(from) && SessionUsedBy(request.body))
     return ServeIfCleared(from, std::move(request), {});
@@ -204,6 +229,7 @@ void Server::OnValidCall(Instant now, const Asker& asker, paxos::SessionCall&& c
                          detail::Burden burden) {
   using detail::Burden;
   now_ = now;
+  OpenLogIfEmpty(now);
   paxos::SessionCommand command = std::move(call);
   if (burden == Burden::kAdds && !HasRoomFor(command))
     return calls_.Refuse(now_, asker, std::get<paxos::SessionCall>(std::move(command)),
@@ -246,7 +272,10 @@ void Server::Reply(const Asker& asker, ResponseBody body) {
 // [U1] A new log begins at the first level, as that of a cluster does which is being upgraded.
 paxos::Status Server::CheckHasLeases() const {
   using paxos::ErrorCode;
-  if (node().replica().learner().position().levels.machine >= kLeasesLevel) return {};
+  constexpr const char* kStarting = "the cluster is just starting";
+  if (node().replica().learner().position().levels.machine >= kLeasesLevel)
+    return AwaitsOpening() ? paxos::Status(ErrorCode::kUnavailable, kStarting)
+                           : paxos::Status::Ok();
   const auto is_older = [](const paxos::MemberStatus& each) {
     return each.levels && each.levels->machine < kLeasesLevel;
   };
@@ -259,7 +288,7 @@ paxos::Status Server::CheckHasLeases() const {
     if (!each.levels && each.member.node != all.node)
       missing += (missing.empty() ? "" : ", ") + TitleOf(each.member);
   }
-  if (missing.empty()) return {ErrorCode::kUnavailable, "the cluster is just starting"};
+  if (missing.empty()) return {ErrorCode::kUnavailable, kStarting};
   return {
       ErrorCode::kUnavailable,
       "the cluster waits until all its servers have run together once. Start these: " + missing};
@@ -326,6 +355,7 @@ StatusResult Server::DescribeNodeAt(paxos::Instant now) const {
 
 void Server::On(const Asker& asker, ReadRequest read) {
   calls_.Read(now_, asker, [this, query = std::move(read.query)](const Asker& to) {
+    if (AwaitsOpening()) return Reply(to, RetryReason::kOverloaded);
     if (const auto* events = std::get_if<ReadEvents>(&query)) return AnswerWatch(to, *events);
     // How long a lease has left depends on the log's time, which a follower knows only as of its
     // last entry.

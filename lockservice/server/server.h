@@ -53,6 +53,11 @@ struct ServerOptions {
   RequestTableOptions requests{};
   // S23: as in paxos::SessionServerOptions.
   std::optional<paxos::Duration> age_check_interval{};
+  // [S24] A leader whose log has no command yet asks from where on commands and tokens are to be
+  // numbered: from kTokensPerEpoch at least. Null: from 1.
+  std::function<paxos::CommandIndex()> first_index{};
+  // Then a leader asks only if all founders have shown that they understand it [U1].
+  bool may_have_older_founders = false;
 
   [[nodiscard]] paxos::Status Validate() const;
 };
@@ -178,6 +183,9 @@ class Server final : private paxos::SessionServerEvents {
 
  private:
   [[nodiscard]] paxos::NodeStatus WholeStatusAt(paxos::Instant now) const;
+  void OpenLogIfEmpty(paxos::Instant now);
+  // Its numbers are about to leap, so a client must not be told the present ones.
+  [[nodiscard]] bool AwaitsOpening() const;
   // ---- permissions
   void OnTies(ConnectionId from, const RequestBody& body);
   void ServeIfCleared(ConnectionId from, Request&& request, Clearance clearance);
@@ -227,6 +235,7 @@ class Server final : private paxos::SessionServerEvents {
   detail::QuorumWatch quorum_watch_{options_.age_check_interval,
                                     options_.replica.election_timeout_max};
   paxos::Instant now_{};
+  std::optional<paxos::Ballot> opened_in_;  // its last own opening
   std::function<paxos::ServerVerdict()> shells_verdict_;
   std::function<paxos::NodeStatus()> shells_status_;
   std::size_t connections_ = 0;

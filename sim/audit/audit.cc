@@ -94,11 +94,11 @@ void MachineAudit::OnSnapshotTaken(NodeId /*node*/, const SnapshotInfo& snapshot
 // What is applied out of turn is left to GlobalLog, which knows the rule for it.
 void MachineAudit::OnApply(NodeId node, const ApplyContext& context, const Applied& applied) {
   const CommandIndex index = context.index;
-  if (index > log_.last_index() || index != log_.applied(node).next()) return;
+  if (index > log_.last_index() || index != log_.After(log_.applied(node))) return;
   const ApplyContext expected = ContextOf(index);
   if (context.log_time != expected.log_time || context.levels != expected.levels) return;
-  if (index.value() > replies_.size()) return replies_.push_back(applied);
-  const Applied& first = replies_[index.value() - 1];
+  if (log_.CountUpTo(index) > replies_.size()) return replies_.push_back(applied);
+  const Applied& first = replies_[index - log_.first_index()];
   if (applied == first) return;
   const auto restored = restored_.find(node);
   const std::string past = restored == restored_.end()

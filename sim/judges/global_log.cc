@@ -5,6 +5,7 @@
 
 #include "paxos/check.h"
 #include "paxos/codec/archive.h"
+#include "paxos/core/first_index.h"
 #include "paxos/members/configuration.h"
 #include "sim/faults/clock_swarm.h"
 #include "sim/world/hash.h"
@@ -65,6 +66,7 @@ void GlobalLog::Append(Slot slot, const Choices::Chosen& chosen) {
   }
   if (ConfigurationOf(entry) || paxos::detail::IsComparison(entry)) return;  // [M1] [C4] nor these
   if (paxos::detail::IsKeep(entry)) return;                                  // [C5]
+  if (commands_.empty()) first_index_ = paxos::detail::FirstIndexIn(entry).value_or(first_index_);
   for (std::size_t position = 0; position < entry.commands.size(); ++position) {
     commands_.push_back(Numbered{slot, log_time_, chosen.entry, position, levels_});
     if (listener_) listener_(last_index(), commands_.back());
@@ -105,8 +107,8 @@ const LogPosition& GlobalLog::PositionAt(Slot slot) const {
 }
 
 const GlobalLog::Numbered& GlobalLog::Find(CommandIndex index) const {
-  PAXOS_CHECK("GLOBAL-LOG", CommandIndex{} < index && index <= last_index(), index);
-  return commands_[index.value() - 1];
+  PAXOS_CHECK("GLOBAL-LOG", first_index_ <= index && index <= last_index(), index);
+  return commands_[index - first_index_];
 }
 
 bool GlobalLog::FollowsVoid(CommandIndex index) const {
@@ -126,7 +128,7 @@ void GlobalLog::OnRestored(NodeId node, const SnapshotInfo& snapshot) {
 
 void GlobalLog::OnApply(NodeId node, const ApplyContext& context, const Applied& applied) {
   CommandIndex& last = applied_[node.value() - 1];
-  PAXOS_CHECK("INV-10", context.index == last.next(), node, context.index, last);
+  PAXOS_CHECK("INV-10", context.index == After(last), node, context.index, last);
   const char* tag = FollowsVoid(context.index) ? "INV-18" : "INV-8";
   PAXOS_CHECK(tag, context.index <= last_index(), node, context.index, last_index());
   const Numbered& expected = Find(context.index);
@@ -141,7 +143,8 @@ void GlobalLog::OnApply(NodeId node, const ApplyContext& context, const Applied&
     digests_.push_back(digest);
     return;
   }
-  PAXOS_CHECK("INV-9", digests_[context.index.value() - 1] == digest, node, context.index, applied);
+  PAXOS_CHECK("INV-9", digests_[context.index - first_index_] == digest, node, context.index,
+              applied);
 }
 
 }  // namespace paxos::sim

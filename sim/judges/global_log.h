@@ -48,7 +48,16 @@ class GlobalLog {
 
   // Every slot up to here is chosen.
   [[nodiscard]] Slot prefix() const { return prefix_; }
-  [[nodiscard]] CommandIndex last_index() const { return CommandIndex{commands_.size()}; }
+  // It is 1 unless the first command is an opening (paxos/core/first_index.h).
+  [[nodiscard]] CommandIndex first_index() const { return first_index_; }
+  // How many commands there are up to this one.
+  [[nodiscard]] std::size_t CountUpTo(CommandIndex index) const {
+    return index < first_index_ ? 0 : index - first_index_ + 1;
+  }
+  [[nodiscard]] CommandIndex After(CommandIndex index) const {
+    return index == CommandIndex{} ? first_index_ : index.next();
+  }
+  [[nodiscard]] CommandIndex last_index() const { return first_index_.prev() + commands_.size(); }
   [[nodiscard]] LogTime log_time() const { return log_time_; }
   // The highest ballot that any of its entries was first proposed in.
   [[nodiscard]] const Ballot& first_ballot() const { return last_first_ballot_; }
@@ -57,7 +66,7 @@ class GlobalLog {
   [[nodiscard]] const LogPosition& PositionAt(Slot slot) const;
   // Of the chosen entries up to a slot.
   [[nodiscard]] std::uint64_t BytesUpTo(Slot slot) const { return bytes_.at(slot.value()); }
-  // index from 1 to last_index().
+  // index from first_index() to last_index().
   [[nodiscard]] const Numbered& Find(CommandIndex index) const;
   // The highest index that any node has applied, and that one node has in this life.
   [[nodiscard]] CommandIndex most_applied() const { return most_applied_; }
@@ -87,9 +96,10 @@ class GlobalLog {
   Ballot last_first_ballot_;
   LogTime log_time_{};
   Levels levels_{};
+  CommandIndex first_index_{1};
   std::vector<LogPosition> positions_;   // behind slot 1 first
   std::vector<std::uint64_t> bytes_{0};  // up to slot 0 first
-  std::vector<Numbered> commands_;       // index 1 first
+  std::vector<Numbered> commands_;       // the first index first
   std::vector<std::uint64_t> digests_;   // of what the first node to apply it replied
   std::vector<CommandIndex> voids_;      // the last command before each void entry
 

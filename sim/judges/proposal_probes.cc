@@ -98,7 +98,7 @@ void ProposalProbes::OnChosen(Proposal& proposal, const ProposalChosen& chosen) 
 void ProposalProbes::Conclude() const {
   std::map<Command, CommandIndex> places;
   for (const Proposal& proposal : proposals_) places.emplace(proposal.command, CommandIndex{});
-  for (CommandIndex index{1}; index <= log_.last_index(); ++index) {
+  for (CommandIndex index = log_.first_index(); index <= log_.last_index(); ++index) {
     const auto place = places.find(log_.Find(index).command());
     if (place == places.end()) continue;
     PAXOS_CHECK("INV-11", place->second == CommandIndex{}, index, place->second);

@@ -86,7 +86,7 @@ void LockJudge::OnTurnEnd(NodeId /*id*/, const Node& /*node*/) {
 }
 
 void LockJudge::OnApply(NodeId node, const ApplyContext& context, const Applied& applied) {
-  if (context.index != checked_.next()) return;  // equal replies of all nodes are INV-9's
+  if (context.index != log_->After(checked_)) return;  // equal replies of all nodes are INV-9's
   checked_ = context.index;
   const Applied& expected = expected_.front();
   const Applied sorted = Sorted(applied);
@@ -100,12 +100,13 @@ void LockJudge::OnApply(NodeId node, const ApplyContext& context, const Applied&
 }
 
 void LockJudge::OnGranted(const std::string& name, const lockservice::Holder& holder) {
-  const bool is_further_name = holder.token == Token{grants_.size()} &&
+  const bool is_further_name = holder.token == spec_.locks().opening() + grants_.size() &&
                                grants_.back().first == current_ &&
                                FindGrant(holder.token) != nullptr;
   if (!is_further_name) {
     ++totals_.grants;
-    PAXOS_CHECK("INV-13", holder.token == Token{grants_.size() + 1}, name, holder, grants_.size());
+    PAXOS_CHECK("INV-13", holder.token == spec_.locks().opening() + grants_.size() + 1, name,
+                holder, grants_.size());
     grants_.emplace_back(current_, Grant{name, holder.session, holder.owner});
   }
   changes_[name].push_back(Change{current_, holder});
@@ -113,7 +114,8 @@ void LockJudge::OnGranted(const std::string& name, const lockservice::Holder& ho
 }
 
 void LockJudge::OnRevision(lockservice::Revision revision) {
-  PAXOS_CHECK("INV-13", revision == Token{grants_.size() + 1}, revision, grants_.size());
+  PAXOS_CHECK("INV-13", revision == spec_.locks().opening() + grants_.size() + 1, revision,
+              grants_.size());
   grants_.emplace_back(current_, Grant{});
 }
 
@@ -187,8 +189,9 @@ const LockJudge::Final* LockJudge::FindFinal(const LockSpec::Call& call) const {
 }
 
 const LockJudge::Grant* LockJudge::FindGrant(Token token) const {
-  if (token == Token{} || token.value() > grants_.size()) return nullptr;
-  const Grant& grant = grants_[token.value() - 1].second;
+  const Token opening = spec_.locks().opening();
+  if (token <= opening || token - opening > grants_.size()) return nullptr;
+  const Grant& grant = grants_[token - opening - 1].second;
   return grant.name.empty() ? nullptr : &grant;
 }
 
@@ -361,7 +364,8 @@ std::optional<lockservice::Holder> LockJudge::HolderAt(CommandIndex index,
 Token LockJudge::LastTokenAt(CommandIndex index) const {
   const auto after = std::partition_point(grants_.begin(), grants_.end(),
                                           [index](const auto& g) { return g.first <= index; });
-  return Token{static_cast<std::uint64_t>(after - grants_.begin())};
+  if (index == CommandIndex{}) return {};
+  return spec_.locks().opening() + static_cast<std::uint64_t>(after - grants_.begin());
 }
 
 void LockJudge::Check(CommandIndex index, const lockservice::Check& check,
@@ -414,12 +418,13 @@ void LockJudge::CheckPage(const lockservice::ReadEvents& read,
   for (lockservice::Event& event : owed) event.mode = ModeAtLevel(event.mode, level);
   if (page.compacted) {
     PAXOS_CHECK("INV-19",
-                read.after < locks.events().forgotten() && page.events.size() <= owed.size(), read,
-                result);
+                locks.PositionMeantBy(read.after) < locks.events().forgotten() &&
+                    page.events.size() <= owed.size(),
+                read, result);
     owed.erase(owed.begin(), owed.end() - std::ssize(page.events));
   } else if (page.through != read.after) {
-    PAXOS_CHECK("INV-19", locks.events().start() && *locks.events().start() <= read.after, read,
-                result);
+    const lockservice::EventPosition after = locks.PositionMeantBy(read.after);
+    PAXOS_CHECK("INV-19", locks.events().start() && *locks.events().start() <= after, read, result);
   }
   PAXOS_CHECK("INV-19", page.events == owed, read, result, owed);
 }

@@ -33,6 +33,7 @@ void LockMarks::OnCommand(CommandIndex index, const GlobalLog::Numbered& command
   ballot_ = command.entry->first_ballot;
   HitIf(news_.grants >= 3, LockMark::kManyGrantsAtOnce);
   const auto decoded = Decode<SessionCommand>(command.command());
+  if (!decoded) return;  // an opening
   std::visit([&](const auto& each) { On(each, outcome); }, *decoded);
   OnObjects(*decoded, outcome);
   news_ = News{};

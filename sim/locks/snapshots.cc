@@ -69,7 +69,7 @@ void SnapshotProbe::LookAtDamaged(const std::string& snapshot) const {
 }
 
 void SnapshotProbe::OnApply(NodeId /*node*/, const ApplyContext& context, const Applied& applied) {
-  if (!restored_ || context.index != restored_->applied.next()) return;
+  if (!restored_ || context.index != cluster_->invariants().log().After(restored_->applied)) return;
   restored_->applied = context.index;
   const GlobalLog::Numbered& command = cluster_->invariants().log().Find(context.index);
   const bool is_equal = restored_->sessions.Apply(context, command.command()) == applied;

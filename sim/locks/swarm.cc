@@ -1,4 +1,5 @@
 // How a seed shapes the lock service and its load.
+#include "sim/faults/program_versions.h"
 #include "sim/locks/world.h"
 
 namespace paxos::sim {
@@ -118,6 +119,15 @@ void DrawAgeChecks(Random random, LockSwarm& world) {
     world.server.age_check_interval = LogUniform(random, milliseconds{500}, seconds{5});
 }
 
+// [S24] As in a new cluster of lockd, whose founders' clocks differ. No older program runs there.
+// Half of these begin just before the end of an epoch.
+void DrawOpening(Random random, const Swarm& swarm, LockSwarm& world) {
+  if (HasUpgrades(swarm) || NewestCore(swarm.classes) < kTermsLevel || random.Chance(1, 4)) return;
+  const std::uint64_t end = random.Between(7, 31) * lockservice::kTokensPerEpoch;
+  const std::uint64_t before = random.Chance(1, 2) ? 200 : lockservice::kTokensPerEpoch;
+  world.first_index = CommandIndex{end - random.Between(20, before)};
+}
+
 }  // namespace
 
 LockSwarm DrawLockSwarm(const Swarm& swarm) {
@@ -130,6 +140,7 @@ LockSwarm DrawLockSwarm(const Swarm& swarm) {
   DrawLeases(chance.Of(Subject::kWorkload, 6), swarm, world);
   DrawKeys(chance.Of(Subject::kWorkload, 41), swarm, world);
   DrawAgeChecks(chance.Of(Subject::kWorkload, 23), world);
+  DrawOpening(chance.Of(Subject::kWorkload, 155), swarm, world);
   Random tiny = chance.Of(Subject::kWorkload, 3);
   if (swarm.classes.Has(FaultClass::kTinyKnobs)) DrawTinyTables(tiny, world);
   for (std::uint64_t i = 1; i <= swarm.machines(); ++i)

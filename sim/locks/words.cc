@@ -2,12 +2,15 @@
 
 #include "lockservice/objects/operation.h"
 #include "paxos/codec/text_writer.h"
+#include "paxos/core/first_index.h"
 #include "paxos/session/command.h"
 #include "sim/tools/words.h"
 
 namespace paxos::sim {
 
 std::string TextOfLockCommand(std::string_view command) {
+  if (const auto first = paxos::detail::FirstIndexIn(Command(command)))
+    return "opening at " + ToText(*first);
   const auto decoded = Decode<SessionCommand>(command);
   if (!decoded.has_value()) return TextAsItIs(command);
   const auto* call = std::get_if<SessionCall>(&*decoded);

@@ -5,6 +5,7 @@
 
 #include "lockservice/exit_code.h"
 #include "paxos/check.h"
+#include "paxos/core/first_index.h"
 #include "sim/judges/violation.h"
 #include "sim/locks/doors/doors.h"
 #include "sim/locks/greeting.h"
@@ -76,6 +77,10 @@ std::unique_ptr<ClientUser> LockWorld::MakeUser(ClientId id, HistoryWriter& writ
 std::unique_ptr<Program> LockWorld::Start(const Seams& seams) {
   lockservice::ServerOptions options = options_.server;
   options.replica = seams.options;
+  if (options_.first_index != CommandIndex{})
+    options.first_index = [first = options_.first_index + seams.options.self.value()] {
+      return first;
+    };
   if (doors_) return doors_->Start(seams, std::move(options), options_.client);
   return std::make_unique<LockProgram>(seams, std::move(options), cluster_->queue(), judge_);
 }
@@ -178,6 +183,13 @@ bool LockWorld::IsEndless(SessionId session) const {
 }
 
 void LockWorld::Conclude() {
+  // [S24] Only a probe, which passes by the server, may come before the opening.
+  const GlobalLog& log = cluster_->invariants().log();
+  if (options_.first_index != CommandIndex{} && log.last_index() >= log.first_index()) {
+    const auto first = Decode<SessionCommand>(log.Find(log.first_index()).command());
+    const bool is_probe = first && std::holds_alternative<CloseSession>(*first);
+    PAXOS_CHECK("S24", is_probe || log.first_index() > options_.first_index, log.first_index());
+  }
   // [S08] Nobody waits, nobody holds: whoever could release has done so. The claim of an endless
   // lease needs no client, and so may wait behind a hold that stays.
   for (const LockSpec::Wait& wait : judge_.spec().locks().waits()) {

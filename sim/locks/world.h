@@ -32,7 +32,8 @@ struct LockSwarm {
   std::size_t clients = 4;
   std::size_t object_users = 0;  // the last of the clients
   bool has_doors = false;
-  Duration command_time{};  // about what one takes: to the leader, to a quorum's disks and back
+  CommandIndex first_index{};  // each leader of an empty log names a little more; 0: none does
+  Duration command_time{};     // about what one takes: to the leader, to a quorum's disks and back
   [[nodiscard]] bool HasLeases() const { return object_users > 0 && object_user.lease_eighths > 0; }
 };
 LockSwarm DrawLockSwarm(const Swarm& swarm);

@@ -36,8 +36,9 @@ paxos::CommandIndex IndexOf(const Call& call, const KeySpan& span, paxos::Comman
     searched = (--at)->version;
     if (at->key().space == KeySpace::kFlat && span.Contains(at->key().name)) return searched;
   }
-  if (at == events.begin() && feed.level >= kKeysLevel && feed.oldest_for_watchers() == Revision{})
-    return paxos::CommandIndex{1};
+  if (at == events.begin() && feed.level >= kKeysLevel &&
+      feed.history.forgotten_here() == Revision{})
+    return paxos::CommandIndex{std::max(feed.first, Revision{1}).value()};
   return known >= searched && known <= feed.applied ? known : feed.applied;
 }
 

@@ -82,6 +82,9 @@ class Watches {
     const Revision current = std::max(call_.feed().revision, Revision{1});  // as the header says
     watchers_[id] = {asked, span,
                      asked.start_revision > 0 ? RevisionOf(asked.start_revision - 1) : current};
+    // From the very first revision: that is no position in an earlier cluster.
+    if (watchers_[id].seen <= Revision{1} && call_.feed().history.forgotten_here() == Revision{})
+      watchers_[id].seen = std::max(watchers_[id].seen, call_.feed().first);
     watchers_[id].told = call_.feed().applied;
     if (asked.start_revision > 0) LookForMissedEnd(id);
     share_.Resize(watchers_.size());
@@ -242,9 +245,7 @@ class Watches {
 
   // A waiter that was idle for long comes back with an old revision when its connection breaks.
   [[nodiscard]] bool IsUnchanged(const Watcher& watcher) const {
-    const bool is_from_before_restore =
-        watcher.seen.value() / kTokensPerEpoch < call_.feed().revision.value() / kTokensPerEpoch;
-    if (watcher.span.end || is_from_before_restore) return false;
+    if (watcher.span.end || watcher.seen < call_.feed().first) return false;
     const auto key = call_.FindKey(watcher.span.first);
     return key.has_value() && *key && (*key)->modified <= watcher.seen;
   }

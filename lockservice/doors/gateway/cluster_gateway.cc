@@ -201,7 +201,8 @@ KeyFeed ClusterGateway::feed() const {
           server_.locks().key_store(),
           server_.locks().events(),
           server_.node().replica().learner().position().levels.machine,
-          server_.locks().redis_master()};
+          server_.locks().redis_master(),
+          server_.locks().first_token()};
 }
 
 Pending ClusterGateway::WhenApplied(paxos::CommandIndex index, OnApplied on_applied) {

@@ -31,6 +31,7 @@ ServerFacts ClusterOverview::facts() const {
                     .version = options_.version,
                     .status = server_.DescribeNodeAt(platform_.Now()),
                     .totals = std::get<Totals>(totals.reply),
+                    .first_token = server_.locks().first_token(),
                     .leases = server_.locks().lease_count(),
                     .values = server_.locks().value_count(),
                     .value_bytes = server_.locks().value_bytes(),

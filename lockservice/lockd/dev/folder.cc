@@ -14,6 +14,7 @@
 #include <thread>
 #include <utility>
 
+#include "lockservice/cluster_file/first_number.h"
 #include "lockservice/lockd/new_disk.h"
 #include "storage/data_directory.h"
 #include "storage/files/error_code_of.h"
@@ -102,6 +103,7 @@ Status Folder::ReadOrDraw(std::uint32_t servers) {
   }
   if (file.error().code() != ErrorCode::kNotFound) return file.error();
   file_.cluster = paxos::ClusterId(DrawId());
+  file_.made = ClockAsNumber();
   for (std::uint32_t i = 1; i <= (servers == 0 ? kServersByDefault : servers); ++i)
     file_.nodes.push_back({"n" + std::to_string(i), paxos::NodeId(DrawId())});
   return Status::Ok();

@@ -94,7 +94,7 @@ Status CheckJoinFile(const std::string& directory, const Examination& found,
 }
 
 bool LacksRestoredState(const Examination& found, const std::optional<ClusterFile>& file) {
-  return file && file->cluster == found.cluster() && file->epoch != 0 && !found.joined &&
+  return file && file->cluster == found.cluster() && file->BeginsWithSnapshot() && !found.joined &&
          found.stored->snapshot.mark == paxos::Slot{};
 }
 

@@ -81,7 +81,7 @@ void NoteNewDisk(const std::string& cluster_file, const NewDisk& disk,
 bool IsAsItWasMade(const RunPlan& plan) {
   const auto anchor = paxos::storage::AnchorFile::Open(paxos::storage::FileSystem::Posix(),
                                                        plan.directory + "/anchor");
-  const paxos::PersistSeq made{plan.begins_with_snapshot ? 1U : 0U};
+  const paxos::PersistSeq made{plan.BeginsWithSnapshot() ? 1U : 0U};
   return anchor.has_value() && (*anchor)->newest().persisted <= made;
 }
 

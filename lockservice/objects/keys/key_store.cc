@@ -48,7 +48,7 @@ void KeyStore::AdvanceTo(Revision revision) {
   PAXOS_CHECK("S04", revision >= *counter_, revision, *counter_);
   while (*counter_ < revision) {
     ++*counter_;
-    PAXOS_CHECK("S04", counter_->value() % kTokensPerEpoch != 0, *counter_);
+    PAXOS_CHECK("S04", *counter_ != kTokenLimit, *counter_);
   }
 }
 
@@ -350,11 +350,10 @@ void KeyStore::Copy(KeyRecord key) {
 }
 
 // ZooKeeper's sequence numbers are ints. A container that counts as used would be deleted.
-void KeyStore::Renumber(std::uint64_t epochs) {
-  constexpr std::uint64_t kSkippedPerEpoch = 10'000'000;
+void KeyStore::Renumber(std::uint64_t sequence_numbers) {
   constexpr std::uint64_t kSkippedMax = 1'000'000'000;
   constexpr std::uint64_t kSequenceMax = 2'000'000'000;
-  const std::uint64_t skipped = std::min(epochs * kSkippedPerEpoch, kSkippedMax);
+  const std::uint64_t skipped = std::min(sequence_numbers, kSkippedMax);
   for (auto at = keys_.begin(); at != keys_.end();) {
     KeyRecord key = *(at++)->second;
     key.version = now_.index;

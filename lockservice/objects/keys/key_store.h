@@ -131,7 +131,7 @@ class KeyStore {
   // For a copy of keys that have revisions: nothing is known of how they came to be.
   void ForgetHistory() { history_.ForgetUpTo(revision()); }
   // See LockTable::RenumberKeys.
-  void Renumber(std::uint64_t epochs);
+  void Renumber(std::uint64_t sequence_numbers);
 
  private:
   // 0 in the flat space, and otherwise 1 + the depth. The name is that in the key's record.

@@ -273,7 +273,8 @@ std::optional<OperationReply> LeaseActions::Do(OpaqueAction& opaque) {
   } else {
     const paxos::SessionId id = std::get<RevokeIfIdle>(*action).session;
     const bool is_nobody =
-        id == paxos::SessionId{} || FirstOfItsCommand(id).value() >= now_.index.value();
+        id == paxos::SessionId{} ||
+        FirstOfItsCommand(id, locks_.opening_token()).value() >= now_.index.value();
     if (is_nobody || locks_.WeightOf(id) + set_.WeightOf(id) + values_->CountOf(id) > 0)
       return Leased{};
     locks_.Revoke(id);

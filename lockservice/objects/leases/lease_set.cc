@@ -93,7 +93,8 @@ void LeaseSet::LeaveMarks(const LeaseFacts& lease) {
 
 // Nobody has been told the token of a grant that this command has made.
 void LeaseSet::NoteRewrite(const LeaseFacts& lease, const std::string& name) {
-  if (KeepsPastOf(lease) && lease.is_for_one_grant && FirstOfItsCommand(lease.id) != NewId(0))
+  if (KeepsPastOf(lease) && lease.is_for_one_grant &&
+      FirstOfItsCommand(lease.id, locks_.opening_token()) != NewId(0))
     pasts_[lease.id].rewritten.insert(name);
 }
 

@@ -156,6 +156,9 @@ class LockSet {
   // When FireTimers or Serve has something to do.
   [[nodiscard]] std::optional<paxos::LogTime> next_due() const;
   [[nodiscard]] Token last_token() const { return store_->last_token(); }
+  // The index of the command that opened the log (paxos/core/first_index.h); 0 if none did.
+  [[nodiscard]] Token opening_token() const { return store_->opening_token(); }
+  void set_opening_token(Token token) { store_->set_opening_token(token); }
 
   // ---- snapshots. The Loads fill an empty set, and return what is wrong, or null.
   void Save(paxos::BinaryWriter& writer) const { detail::Save(*store_, writer); }

@@ -64,7 +64,7 @@ Denied LockStore::Deny(Denial why, const std::string& name) const {
 
 Holder LockStore::NewHolder(const LockOwner& owner, std::string note) {
   ++last_token_;
-  PAXOS_CHECK("S04", last_token_.value() % kTokensPerEpoch != 0, last_token_);
+  PAXOS_CHECK("S04", last_token_ != kTokenLimit, last_token_);
   return {owner.session, owner.id, last_token_, 1, now_.log_time, std::move(note)};
 }
 

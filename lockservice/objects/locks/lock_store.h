@@ -68,6 +68,8 @@ class LockStore {
   Holder NewHolder(const LockOwner& owner, std::string note);
   [[nodiscard]] Token last_token() const { return last_token_; }
   void set_last_token(Token token) { last_token_ = token; }
+  [[nodiscard]] Token opening_token() const { return opening_token_; }
+  void set_opening_token(Token token) { opening_token_ = token; }
   Token& token_counter() { return last_token_; }
   HoldRef Add(LockAt lock, LockHold hold);
   void Remove(HoldRef ref);
@@ -159,6 +161,7 @@ class LockStore {
   const paxos::ApplyContext& now_;
   EventLog& events_;
   Token last_token_{};
+  Token opening_token_{};
   LocksByName locks_;
   std::map<paxos::SessionId, WaitsOf> waits_;
   std::set<paxos::SessionId> revoked_;  // S19

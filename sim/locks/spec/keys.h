@@ -69,6 +69,7 @@ class KeySpec {
   [[nodiscard]] std::optional<LogTime> DueOf(const Key& key) const;
   // The events that the servers keep, and the revision of the newest one that they do not.
   [[nodiscard]] const std::deque<KeyEvent>& history() const { return history_; }
+  void ForgetAll() { forgotten_ = last_token_; }
   [[nodiscard]] Revision forgotten() const { return forgotten_; }
   // All events since Begin, also those that the history has no room for.
   [[nodiscard]] const std::vector<KeyEvent>& latest() const { return latest_; }

@@ -186,7 +186,8 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& ten
     return done;
   }
   const SessionId id = std::get<lockservice::detail::RevokeIfIdle>(*action).session;
-  const bool was_given_out = id != SessionId{} && lockservice::FirstOfItsCommand(id) < IdOfLease(0);
+  const bool was_given_out =
+      id != SessionId{} && lockservice::FirstOfItsCommand(id, opening_) < IdOfLease(0);
   if (WeightOf(id) > 0 || !was_given_out) return done;
   revoked_.insert(id);
   EndBrokenLeases();

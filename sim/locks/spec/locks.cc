@@ -24,7 +24,7 @@ void LockSpec::Begin(const ApplyContext& context) {
   now_ = context;
   served_ = 0;
   if (context.levels.machine >= 2 && !events_.start()) {
-    events_.StartAt(newest_.empty() ? lockservice::EventPosition{}
+    events_.StartAt(newest_.empty() ? PositionMeantBy({})
                                     : lockservice::EndOf(context.index.prev()));
   }
   keys_.Begin();

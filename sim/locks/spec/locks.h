@@ -125,6 +125,17 @@ class LockSpec {
   [[nodiscard]] std::uint32_t LimitOf(const std::string& name) const;
   [[nodiscard]] std::vector<lockservice::CycleLink> CycleThrough(const Wait& start) const;
   [[nodiscard]] Token last_token() const { return last_token_; }
+  // [S24] Tokens go on from the index of the command that opens the log. 0: none has.
+  [[nodiscard]] Token opening() const { return opening_; }
+  void Open(CommandIndex first) {
+    last_token_ = opening_ = Token{first.value()};
+    keys_.ForgetAll();
+  }
+  // The very first position stands for the opening, since nothing came before that.
+  [[nodiscard]] lockservice::EventPosition PositionMeantBy(lockservice::EventPosition given) const {
+    if (given != lockservice::EventPosition{} || opening_ == Token{}) return given;
+    return lockservice::EndOf(CommandIndex{opening_.value() - 1});
+  }
   [[nodiscard]] Token NewestOn(const std::string& name) const { return newest_.at(name); }
   // What it takes to end a session: its holds, waits and values.
   [[nodiscard]] std::size_t WeightOf(SessionId session) const;
@@ -325,6 +336,7 @@ class LockSpec {
   std::list<Hold> holds_;  // in the order in which they came
   std::list<Wait> waits_;  // likewise, but upgraders first
   Token last_token_{};
+  Token opening_{};
   std::map<std::string, Token> newest_;
   std::set<SessionId> revoked_;
   std::set<Token> seized_;

@@ -15,7 +15,7 @@ void LockSpec::NoteRenewal(Lease& lease) {
 
 void LockSpec::NoteNewNote(const Hold& hold, const std::string& note) {
   const Lease& lease = leases_.at(hold.holder.session);
-  const bool may_be_known = lockservice::FirstOfItsCommand(lease.id) < IdOfLease(0);
+  const bool may_be_known = lockservice::FirstOfItsCommand(lease.id, opening_) < IdOfLease(0);
   if (KnowsTakeovers() && lease.tenant.door == Door::kRedis && lease.is_for_one_grant &&
       may_be_known && note != hold.holder.note)
     of_another_value_.emplace(hold.claim.name, hold.holder.token);

@@ -191,8 +191,9 @@ struct Answers {
   }
   // A page that is full ends with the event before the first one that has no room.
   lockservice::QueryReply operator()(lockservice::ReadEvents read) const {
-    lockservice::EventPage page{.through = read.after,
-                                .compacted = read.after < locks.events().forgotten()};
+    lockservice::EventPage page{
+        .through = read.after,
+        .compacted = locks.PositionMeantBy(read.after) < locks.events().forgotten()};
     if (!locks.events().start()) return page;
     read.after = std::max(read.after, locks.events().forgotten());
     page.through = std::max(read.after, lockservice::EndOf(locks.index()));

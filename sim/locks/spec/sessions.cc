@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/core/first_index.h"
 
 namespace paxos::sim {
 namespace {
@@ -25,9 +26,12 @@ Applied AppliedOf(const SessionSpec::Outcome& outcome) {
 }
 
 SessionSpec::Outcome SessionSpec::Apply(const ApplyContext& context, std::string_view command) {
+  const std::optional<CommandIndex> first = paxos::detail::FirstIndexIn(Command(command));
+  if (first && index_ == CommandIndex{}) locks_.Open(*first);
   index_ = context.index;
   now_ = context.log_time;
   locks_.Begin(context);
+  if (first) return {SessionError::kBadCommand};
   const Result<SessionCommand> decoded = Decode<SessionCommand>(command);
   PAXOS_CHECK("SPEC", decoded.has_value(), index_, command);
   Outcome outcome = std::visit([this](const auto& each) { return On(each); }, *decoded);

@@ -1,7 +1,9 @@
-// Clients outlive their cluster, which is made anew from the same cluster file.
+// Clients outlive their cluster, which is made anew from the same cluster file. Here both clusters
+// have the same numbers, as those of release 0.6 do: the file was made by a clock far ahead.
 #include "lockservice/client/recipes/election_io.h"
 #include "lockservice/client/recipes/value_io.h"
 #include "lockservice/client/recipes/watch_io.h"
+#include "lockservice/cluster_file/cluster_file.h"
 #include "tests/lockservice/client/sessions_fixture.h"
 
 namespace lockservice::new_cluster_process_test {
@@ -10,7 +12,14 @@ namespace {
 class NewClusterTest : public SessionsFixture {
  protected:
   void SetUp() override {
-    ASSERT_NO_FATAL_FAILURE(SessionsFixture::SetUp());
+    ASSERT_NO_FATAL_FAILURE(ClusterTest::SetUp());
+    ClusterFile file = *ReadClusterFile(cluster_file());
+    file.made = FirstOfEpoch(30);
+    std::filesystem::remove(cluster_file());
+    ASSERT_TRUE(WriteNewClusterFile(cluster_file(), file).ok());
+    ASSERT_NO_FATAL_FAILURE(MakeAnew());
+    ann = Open();
+    bob = Open();
     AwaitInstanceId(*ann);
   }
 

@@ -6,6 +6,8 @@
 #include <filesystem>
 #include <string>
 
+#include "lockservice/cluster_file/first_number.h"
+
 namespace lockservice::cluster_file_cluster_file_test {
 namespace {
 
@@ -55,6 +57,51 @@ TEST(ClusterFileTest, ARestoredClusterHasAnEpoch) {
   EXPECT_EQ(*file, restored);
 }
 
+TEST(ClusterFileTest, U1_Format3StaysAsItWasWritten) {
+  const std::string fixture = R"({
+  "format": 3,
+  "cluster": 77,
+  "alpha": 64,
+  "made": 1798761600000000,
+  "above": 1798000000000123,
+  "epoch": 2,
+  "backup": 4711,
+  "nodes": [
+    {"name": "n1", "id": 101, "peer": "10.0.0.1:7101", "client": "10.0.0.1:7201"}
+  ]
+}
+)";
+  const ClusterFile expected{.cluster = paxos::ClusterId(77),
+                             .nodes = {ThreeNodes().nodes.front()},
+                             .epoch = 2,
+                             .backup = 4711,
+                             .made = 1'798'761'600'000'000,
+                             .above = 1'798'000'000'000'123};
+  EXPECT_EQ(ParseClusterFile(fixture).value_or(ClusterFile{}), expected);
+  EXPECT_EQ(ToJson(expected), fixture);
+}
+
+constexpr std::uint64_t kClock = 1'798'761'600'000'000;  // the first moment of 2027
+
+TEST(FirstNumberTest, S24_IsTheLatestClockIfNothingIsAheadOfIt) {
+  EXPECT_EQ(FirstNumberOf({.made = kClock}, kClock + 5), kClock + 5);
+  EXPECT_EQ(FirstNumberOf({.made = kClock}, 1000), kClock);
+  EXPECT_EQ(FirstNumberOf({.epoch = 6, .made = kClock, .above = kClock - 1}, kClock), kClock);
+}
+
+TEST(FirstNumberTest, S24_AheadOfTheClockItLiesInTheNextEpochAndGrowsWithTheClock) {
+  const std::pair<ClusterFile, std::uint32_t> files_and_epochs[] = {
+      {{.above = kClock + 10'000}, 7},
+      {{.epoch = 1, .above = FirstOfEpoch(20)}, 21},
+      {{.epoch = 9, .above = 5}, 9},
+      {{.epoch = kEpochMax}, kEpochMax}};
+  for (const auto& [file, epoch] : files_and_epochs) {
+    EXPECT_EQ(EpochOf(FirstNumberOf(file, kClock)), epoch);
+    EXPECT_EQ(FirstNumberOf(file, kClock + 4000), FirstNumberOf(file, kClock) + 1000);
+  }
+  EXPECT_EQ(EpochOf(FirstNumberOf({.epoch = kEpochMax}, FirstOfEpoch(kEpochMax) - 1)), kEpochMax);
+}
+
 TEST(ClusterFileTest, FindsNodesAndKnowsTheMembership) {
   const ClusterFile file = ThreeNodes();
   EXPECT_EQ(file.FindByName("n2")->id, NodeId(102));
@@ -65,8 +112,15 @@ TEST(ClusterFileTest, FindsNodesAndKnowsTheMembership) {
 }
 
 TEST(ClusterFileTest, NamesTheFieldThatIsWrong) {
-  EXPECT_EQ(ErrorOf(With("\"format\": 1", "\"format\": 3")),
-            "format: is 3, this program knows 1 and 2");
+  EXPECT_EQ(ErrorOf(With("\"format\": 1", "\"format\": 4")),
+            "format: is 4, this program knows 1 to 3");
+  EXPECT_EQ(ErrorOf(With("\"format\": 1", "\"format\": 3")), "made: is missing");
+  EXPECT_EQ(ErrorOf(With("\"format\": 1", R"("format": 2, "epoch": 1, "above": 5)")),
+            "above: is not a field of this file");
+  EXPECT_EQ(ErrorOf(With("\"format\": 1", R"("format": 3, "made": 0)")),
+            "made: must be from 1 to 8725724278030335");
+  EXPECT_EQ(ErrorOf(With("\"format\": 1", R"("format": 3, "made": 1, "backup": 5)")),
+            "above: is missing, although the file names a backup");
   EXPECT_EQ(ErrorOf(With("\"format\": 1", "\"format\": 2")), "epoch: is missing");
   EXPECT_EQ(ErrorOf(With("\"alpha\"", "\"epoch\": 1, \"alpha\"")),
             "epoch: is not a field of this file");

@@ -122,7 +122,7 @@ class TableGateway final : public Gateway, public Overview {
   }
   [[nodiscard]] KeyFeed feed() const override {
     return {index_,         table.last_token(), table.oldest_revision(), table.key_store(),
-            table.events(), levels.machine,     table.redis_master()};
+            table.events(), levels.machine,     table.redis_master(),    table.first_token()};
   }
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override {
     asked_[++last_id_] = {.awaited = index, .on_applied = std::move(on_applied)};

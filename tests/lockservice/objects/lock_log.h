@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "lockservice/objects/lock_table.h"
+#include "paxos/core/first_index.h"
 #include "paxos/session/table.h"
 
 namespace lockservice {
@@ -31,6 +32,11 @@ class LockLog {
         sessions_.Apply({++index_, log_time_, levels_}, paxos::EncodeCommand(command));
     late_ = applied.session_replies;
     return applied;
+  }
+
+  // As the first command.
+  void OpenAt(paxos::CommandIndex first) {
+    sessions_.Apply({index_ = first, log_time_, levels_}, paxos::detail::OpeningCommand(first));
   }
 
   paxos::SessionId Open(std::chrono::milliseconds ttl = std::chrono::seconds{10}) {

@@ -62,7 +62,7 @@ void AddStateMetrics(MetricsText& out, const ServerFacts& facts) {
   const LockTableOptions limits;  // lockd has no others
   out.Gauge("values_limit", limits.values_max, "Values and keys that can be stored.");
   out.Gauge("value_limit_bytes", limits.value_bytes_max, "Room for all values and keys.");
-  out.Counter("tokens_total", facts.totals.last_token.value() % kTokensPerEpoch,
+  out.Counter("tokens_total", facts.totals.last_token - facts.first_token,
               "Tokens and revisions of the whole cluster: its grants, and its writes of keys.");
 }
 

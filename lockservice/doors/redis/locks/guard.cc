@@ -26,7 +26,8 @@ std::optional<Loss> FindLoss(Gateway& gateway, const Caller& caller, const std::
            (end.change == Change::kExpired || end.change == Change::kRemoved);
   };
   ReadEvents read{name};
-  read.after = EndOf(paxos::CommandIndex{FirstOfItsCommand(lease).value() - 1});
+  read.after =
+      EndOf(paxos::CommandIndex{FirstOfItsCommand(lease, gateway.feed().first).value() - 1});
   for (;;) {
     const auto peeked = gateway.Peek(caller, read);
     if (!peeked.has_value()) return Loss::kUnknown;

@@ -61,8 +61,11 @@ class OwnGrants {
     }
     if (const Reading* reading = other.readings_.Find(name)) readings_.Put(name, *reading);
   }
+  // The cluster's, without which the ids of leases cannot be put in order.
+  [[nodiscard]] Token first_token() const { return first_token_; }
+  void set_first_token(Token token) { first_token_ = token; }
   // Of any grant.
-  void Note(LeaseId lease) { newest_ = std::max(newest_, FirstOfItsCommand(lease)); }
+  void Note(LeaseId lease) { newest_ = std::max(newest_, FirstOfItsCommand(lease, first_token_)); }
   [[nodiscard]] LeaseId newest() const { return newest_; }
 
   // A client that has hung up may have given up on its commands, and have renewed its lock or taken
@@ -71,8 +74,8 @@ class OwnGrants {
   void OnHangUp(std::optional<LeaseId> newest) { horizon_ = newest; }
   [[nodiscard]] const std::optional<LeaseId>& horizon() const { return horizon_; }
   [[nodiscard]] bool MayReach(LeaseId lease) const {
-    return !horizon_ || FirstOfItsCommand(lease) <= *horizon_ ||
-           FirstOfItsCommand(lease) == newest_;
+    return !horizon_ || FirstOfItsCommand(lease, first_token_) <= *horizon_ ||
+           FirstOfItsCommand(lease, first_token_) == newest_;
   }
 
   // Null: there is none. The grant may have ended since.
@@ -119,6 +122,7 @@ class OwnGrants {
 
   Latest<Grant> grants_;
   Latest<Reading> readings_;
+  Token first_token_{};
   LeaseId newest_{};
   std::optional<LeaseId> horizon_{};
 };

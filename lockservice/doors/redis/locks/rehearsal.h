@@ -36,6 +36,7 @@ class Rehearsal {
 
   // `client` must be admitted, and outlive it.
   Rehearsal(const Client& client, paxos::LogTime now) : client_(client), now_(now) {
+    grants_.set_first_token(client.grants.first_token());
     grants_.OnHangUp(client.grants.horizon());
   }
 

@@ -109,14 +109,16 @@ void ScriptKeys::NoteHolder(const std::string& name, std::string_view word) {
     return;  // rivals compare epochs too
   const std::optional<LeaseFacts>& lease = LockOf(name).view.lease;
   if (!lease || lease->renewed == paxos::CommandIndex{}) return;
-  own_commands_.insert({FirstOfItsCommand(lease->id).value(), lease->renewed.value()});
+  own_commands_.insert(
+      {FirstOfItsCommand(lease->id, client_.grants.first_token()).value(), lease->renewed.value()});
 }
 
 // Keys that one command has taken or extended have one holder.
 bool ScriptKeys::IsBesideItsLock(const std::string& name) const {
   const std::optional<LeaseFacts>& lease = LockOf(name).view.lease;
   return lease && !proofs_.contains(name) &&
-         (own_commands_.contains(FirstOfItsCommand(lease->id).value()) ||
+         (own_commands_.contains(
+              FirstOfItsCommand(lease->id, client_.grants.first_token()).value()) ||
           own_commands_.contains(lease->renewed.value()));
 }
 

@@ -22,8 +22,9 @@ void ClientConnection::OnBytes(std::string_view bytes) {
     if (client_.stream.certified()) client_.certificate_refusal = admitted.message();
   }
   if (waiting_.empty() && !commands_.is_busy()) {
-    const LeaseId applied{client_.gateway().feed().applied.value()};
-    newest_lease_ = std::max(applied, client_.commons.newest_lease);
+    const KeyFeed feed = client_.gateway().feed();
+    client_.grants.set_first_token(feed.first);
+    newest_lease_ = std::max(LeaseId{feed.applied.value()}, client_.commons.newest_lease);
   }
   if (waiting_.empty()) Serve(bytes);
   waiting_.erase(0, std::exchange(served_, 0));
