@@ -2,6 +2,8 @@
 
 #include <openssl/err.h>
 
+#include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "net/address.h"
@@ -19,6 +21,15 @@ namespace {
 constexpr char kAlertByte = '\x15';
 
 TlsSession& SessionOf(BIO* bio) { return *static_cast<TlsSession*>(BIO_get_data(bio)); }
+
+// When the first certificate of the other side's chain expires.
+std::time_t ExpiryOfOtherSide(const SSL& ssl) {
+  const STACK_OF(X509)* const theirs = SSL_get0_verified_chain(&ssl);
+  std::time_t expiry = std::numeric_limits<std::time_t>::max();
+  for (int i = 0; i < sk_X509_num(theirs); ++i)
+    expiry = std::min(expiry, ExpiryOf(*sk_X509_value(theirs, i)));
+  return expiry;
+}
 
 }  // namespace
 
@@ -100,7 +111,7 @@ Status TlsSession::Decrypt(std::string_view bytes, std::string* plain) {
   ERR_clear_error();
   unread_ = bytes;
   Status status = is_shaking_hands() ? ShakeHands() : Status::Ok();
-  if (is_established()) status = CheckStillNotRetired();
+  if (is_established()) status = CheckStillAccepted();
   if (is_established()) status = ReadRecords(plain);
   unread_ = {};
   return status;
@@ -120,7 +131,29 @@ int TlsSession::VerifyNotRetired(int is_valid, X509_STORE_CTX* check) {
   return 0;
 }
 
-Status TlsSession::CheckStillNotRetired() {
+bool TlsSession::IsStillTrusted() const {
+  STACK_OF(X509)* const theirs = SSL_get0_verified_chain(ssl_);
+  if (sk_X509_num(theirs) <= 0) return true;  // it has shown no certificate
+  const TlsContext context = tls_->context();
+  const OpenSslPtr<X509_STORE_CTX> check(X509_STORE_CTX_new());
+  X509_STORE* const authorities = SSL_CTX_get_cert_store(context.openssl.get());
+  if (check == nullptr ||
+      X509_STORE_CTX_init(check.get(), authorities, sk_X509_value(theirs, 0), theirs) != 1)
+    return false;
+  X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
+  const bool is_trusted = X509_verify_cert(check.get()) == 1;
+  ERR_clear_error();
+  return is_trusted;
+}
+
+Status TlsSession::CheckStillAccepted() {
+  if (user_expiry_ && std::time(nullptr) > *user_expiry_)
+    return Fail({ErrorCode::kNotPermitted, "TLS: the other side's certificate has expired"});
+  const std::uint64_t loads = tls_->loads();
+  if (std::exchange(trusted_at_, loads) != loads && !IsStillTrusted()) {
+    return Fail({ErrorCode::kNotPermitted,
+                 "TLS: the authority of the other side's certificate is no longer in ca.crt"});
+  }
   const detail::RetiredNames* const retired = tls_->retired();
   if (retired == nullptr || retired->changes() == retirements_) return Status::Ok();
   retirements_ = retired->changes();
@@ -140,13 +173,13 @@ Status TlsSession::ShakeHands() {
   stage_ = Stage::kEstablished;
   if (const X509* shown = SSL_get0_peer_certificate(ssl_))
     certified_ = tls_->InGroup(CertifiedBy(*shown));
+  if (certified_ && certified_->role == Certified::Role::kClient)
+    user_expiry_ = ExpiryOfOtherSide(*ssl_);
   return Status::Ok();
 }
 
 bool TlsSession::IsOutdated() const {
-  const STACK_OF(X509)* const theirs = SSL_get0_verified_chain(ssl_);
-  for (int i = 0; i < sk_X509_num(theirs); ++i)
-    if (X509_cmp_current_time(X509_get0_notAfter(sk_X509_value(theirs, i))) < 0) return true;
+  if (ExpiryOfOtherSide(*ssl_) < std::time(nullptr)) return true;
   return tls_->loads() != loads_ || tls_->TimeUntilExpiry() < Duration{};
 }
 
@@ -170,6 +203,7 @@ Status TlsSession::ReadRecords(std::string* plain) {
 
 Status TlsSession::Encrypt(std::string_view plain) {
   if (plain.empty()) return Status::Ok();
+  if (Status accepted = CheckStillAccepted(); !accepted.ok()) return accepted;
   ERR_clear_error();
   std::size_t taken = 0;
   if (SSL_write_ex(ssl_, plain.data(), plain.size(), &taken) == 1) return Status::Ok();

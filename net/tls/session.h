@@ -2,10 +2,15 @@
 //
 // Decrypt returns everything that can be decrypted. All that stays inside is the beginning of a
 // record whose end is still to come, so nothing waits here while the socket has nothing to read.
+//
+// An established session fails at its next read or write once the other side's name is retired, its
+// authority is no longer trusted, or it is a user whose certificate has expired. A server's expired
+// certificate ends no session, so that a missed renewal does not cost the cluster its majority.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <ctime>
 #include <memory>
 #include <optional>
 #include <string>
@@ -71,7 +76,8 @@ class TlsSession {
   bio_st* NewBio();
   static int VerifyNotRetired(int is_valid, x509_store_ctx_st* check);
   Status ShakeHands();
-  Status CheckStillNotRetired();
+  Status CheckStillAccepted();
+  [[nodiscard]] bool IsStillTrusted() const;
   Status ReadRecords(std::string* plain);
   Status Fail(Status why);
 
@@ -83,7 +89,9 @@ class TlsSession {
   Stage stage_ = Stage::kHandshake;
   std::string_view unread_{};  // during Decrypt
   std::size_t handshake_bytes_ = 0;
-  std::uint64_t retirements_ = 0;  // RetiredNames::changes at the last check
+  std::uint64_t retirements_ = 0;      // RetiredNames::changes at the last check
+  std::uint64_t trusted_at_ = loads_;  // Tls::loads at the last check
+  std::optional<std::time_t> user_expiry_{};
   std::optional<Certified> certified_{};
 };
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cerrno>
 #include <cstdint>
 #include <mutex>
@@ -106,11 +107,11 @@ TlsFiles TlsFiles::In(const std::string& directory) {
 struct Tls::State {
   TlsFiles files{};
   std::shared_ptr<const detail::RetiredNames> retired{};
-  std::mutex mutex{};  // guards what follows
+  std::atomic<std::uint64_t> loads = 0;  // each connection asks for it at each read and write
+  std::mutex mutex{};                    // guards what follows
   FileStamps stamps{};
   std::optional<std::time_t> begin{};  // of the files, if they were refused as not valid yet
   TlsContext context{};
-  std::uint64_t loads = 0;
   Status reload{};
 };
 
@@ -187,10 +188,7 @@ void Tls::Refuse(std::shared_ptr<const detail::RetiredNames> names) {
 
 const detail::RetiredNames* Tls::retired() const { return state_->retired.get(); }
 
-std::uint64_t Tls::loads() const {
-  const std::lock_guard lock(state_->mutex);
-  return state_->loads;
-}
+std::uint64_t Tls::loads() const { return state_->loads; }
 
 TlsContext Tls::context() const {
   const std::lock_guard lock(state_->mutex);

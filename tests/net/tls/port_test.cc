@@ -129,6 +129,42 @@ TEST_F(TlsPortTest, AnAuthorityIsReplacedWithoutARestart) {
   EXPECT_EQ(Ping(Secrets::Load(old_user)).code(), kRefused);
 }
 
+class DroppedAuthorityTest : public TlsPortTest {
+ protected:
+  void SetUp() override {
+    Open();
+    client_.emplace(runtime_, *server_, secrets_.For(CertifiedUser("thief")));
+    client_->Send("a");
+    ASSERT_TRUE(Run([&] { return client_->bytes == "a"; }));
+    const CertificateAndKey own = next_.Issue(CertifiedNode(1));
+    Secrets::Put(directory_ + "/tls.crt", own.certificate);
+    Secrets::Put(directory_ + "/tls.key", own.key);
+    Trust(secrets_.authority.certificate + next_.authority.certificate);
+    client_->Send("b");
+    ASSERT_TRUE(Run([&] { return client_->bytes == "ab"; }));
+    Trust(next_.authority.certificate);
+  }
+  void Trust(const std::string& authorities) {
+    Secrets::Put(directory_ + "/ca.crt", authorities);
+    ASSERT_EQ(tls_->Reload(), Status::Ok());
+  }
+
+  Secrets next_;
+  std::optional<StreamClient> client_;
+};
+
+TEST_F(DroppedAuthorityTest, ItsOpenStreamIsHeardNoMore) {
+  client_->Send("c");
+  EXPECT_TRUE(StatusSays(ServersEnd(), kRefused, "no longer in ca.crt"));
+  EXPECT_EQ(server_->bytes.find('c'), std::string::npos);
+}
+
+TEST_F(DroppedAuthorityTest, ItsOpenStreamIsToldNothingMore) {
+  server_->stream->Send("an event");
+  EXPECT_TRUE(Run([&] { return client_->closed.has_value(); }));
+  EXPECT_EQ(client_->bytes, "ab");
+}
+
 TEST_F(TlsPortTest, OpenStreamsGoOnAfterAReloadAndNewOnesAfterAFailedOne) {
   Open();
   const StreamClient client(runtime_, *server_, secrets_.ForNobody());

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <thread>
+
 #include "net/tls/x509.h"
 #include "tests/net/tls/says.h"
 #include "tests/net/tls/secrets.h"
@@ -118,6 +120,26 @@ TEST_F(TlsSessionTest, RefusesAnExpiredCertificateAtEitherEnd) {
   CarelessEnd(TLS_server_method(), expired, TLS1_3_VERSION).ShakeHandsWith(dialer_, SSL_accept);
   EXPECT_TRUE(StatusSays(listener_.status, kRefused, "other side's certificate has expired"));
   EXPECT_TRUE(StatusSays(dialer_.status, kRefused, "other side's certificate has expired"));
+}
+
+TEST_F(TlsSessionTest, EndsWhenAUsersCertificateExpiresButNotWhenAServersDoes) {
+  const auto node = secrets_.For(CertifiedNode(1));
+  for (std::chrono::seconds life{1};; life *= 2) {  // until the handshakes are in time
+    SessionEnd of_server(*node, TlsSession::End::kListener);
+    SessionEnd of_user(*node, TlsSession::End::kListener);
+    CarelessEnd(TLS_client_method(), secrets_.Issue(CertifiedNode(2), {.end = life}),
+                TLS1_3_VERSION)
+        .ShakeHandsWith(of_server, SSL_connect);
+    CarelessEnd(TLS_client_method(), secrets_.Issue(CertifiedUser("a"), {.end = life}),
+                TLS1_3_VERSION)
+        .ShakeHandsWith(of_user, SSL_connect);
+    if (!of_server.session.certified() || !of_user.session.certified()) continue;
+    while (!of_server.session.IsOutdated() || !of_user.session.IsOutdated())
+      std::this_thread::sleep_for(std::chrono::milliseconds{20});
+    EXPECT_EQ(of_server.session.Encrypt("more"), Status::Ok());
+    EXPECT_TRUE(StatusSays(of_user.session.Encrypt("more"), kRefused, "has expired"));
+    return;
+  }
 }
 
 TEST_F(TlsSessionTest, ADialerRefusesAUserAsItsServer) {
