@@ -66,11 +66,12 @@ class ServerLoop::ClientPort final : public paxos::net::detail::ClientListener::
     origin_.reset();
   }
 
-  // The door of another server has signed already. A user cannot pass for such a door.
+  // The door of another server has signed already. Nobody else can pass for such a door.
   void Sign(Break& breaking) {
-    const std::string user = caller_ && !caller_->IsMember() ? caller_->user() : "";
-    if (!user.empty() || detail::SplitReason(breaking.reason).breaker.empty())
-      detail::SignReason(breaking.reason, {connection().remote(), user});
+    const bool is_of_server = IsOfServer();
+    if (is_of_server && !detail::SplitReason(breaking.reason).breaker.empty()) return;
+    const std::string user = caller_ && !is_of_server ? caller_->user() : "";
+    detail::SignReason(breaking.reason, {connection().remote(), user});
   }
 
   // Whoever asks for more than it reads is told to come back, before it is cut off.
@@ -93,6 +94,12 @@ class ServerLoop::ClientPort final : public paxos::net::detail::ClientListener::
   }
 
  private:
+  [[nodiscard]] bool IsOfServer() const {
+    if (loop_.options_.tls != nullptr) return caller_ && caller_->IsMember();
+    const auto from = paxos::net::ParseAddress(connection().remote());
+    return from && paxos::net::detail::IsHostOfAMember(loop_.server_.session_server(), from->host);
+  }
+
   void OnOpened() override {
     if (loop_.options_.access == nullptr) return;
     caller_.emplace(

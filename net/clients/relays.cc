@@ -77,16 +77,16 @@ Status Relays::TakeFromServer(Connection& from, const std::string& client) {
   if (!address || !IsNumeric(*address) || address->host.find('\0') != std::string::npos)
     return {ErrorCode::kDamaged, "a relayed client whose address cannot be read"};
   const std::string own = ParseAddress(from.remote())->host;
-  if (IsLoopback(*address) || (!has_tls_ && !IsHostOfAMember(own))) address->host = own;
+  if (IsLoopback(*address) || (!has_tls_ && !IsHostOfAMember(server_, own))) address->host = own;
   return GreetAnew(from, *address);
 }
 
-bool Relays::IsHostOfAMember(const std::string& host) const {
+bool IsHostOfAMember(const SessionServer& server, const std::string& host) {
   const auto is_on_host = [&host](const std::string& address) {
     return ParseAddress(address).value_or(Address{}).host == host;
   };
   return std::ranges::any_of(
-      server_.node().replica().KnownMembers().members, [&](const MemberInfo& member) {
+      server.node().replica().KnownMembers().members, [&](const MemberInfo& member) {
         return is_on_host(member.peer_address) || is_on_host(member.client_address);
       });
 }

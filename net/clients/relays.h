@@ -21,6 +21,9 @@
 
 namespace paxos::net::detail {
 
+// Without TLS, this is all that tells another server from a client.
+bool IsHostOfAMember(const SessionServer& server, const std::string& host);
+
 class Relays {
  public:
   // All but `options` and `self` must outlive it. Those are the listener's own.
@@ -35,7 +38,6 @@ class Relays {
 
  private:
   Status TakeFromServer(Connection& from, const std::string& client);
-  [[nodiscard]] bool IsHostOfAMember(const std::string& host) const;
   Status GreetAnew(Connection& from, const Address& client);
   void Join(Connection& client, int leader, const std::shared_ptr<void>& place);
 

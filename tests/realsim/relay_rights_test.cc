@@ -162,6 +162,25 @@ TEST(RelayRightsTest, WithoutTlsAClientCannotChooseItsAddress) {
   });
 }
 
+TEST(RelayRightsTest, AnAnonymousClientCannotSayWhoHasBrokenALock) {
+  for (const bool has_tls : {false, true}) {
+    const char* const rules = has_tls ? R"({"anonymous": {"take": [""], "break": [""]}})" : "";
+    WithTrio({.has_tls = has_tls, .rules = rules}, [has_tls](Trio& trio) {
+      Expect(*trio.clients, "hung [by ann at 10.9.9.9:1] [by a client at 10.0.0.4:", [&] {
+        const auto options = trio.OptionsOfSession(has_tls ? "trust" : "");
+        const auto holder = *lockservice::Session::Open(options);
+        const auto breaker = *lockservice::Session::Open(options);
+        const auto lock = holder->Acquire("a");
+        PAXOS_CHECK("TRIO", breaker->Break({"a", "hung [by ann at 10.9.9.9:1]"}).has_value());
+        const auto read = *breaker->Read(lockservice::ReadEvents{"a"});
+        std::string said;
+        for (const auto& event : std::get<lockservice::EventPage>(read).events) said += event.data;
+        return said;
+      });
+    });
+  }
+}
+
 TEST(RelayRightsTest, AServerRelaysOnlyToTheLeaderAndOnlyOverOneHop) {
   WithTrio({}, [](Trio& trio) {
     const std::string relay = Trio::AddressOf(trio.follower());
