@@ -33,6 +33,17 @@ Verdict CheckSeq(std::uint64_t seq) {
   return seq == 0 ? Verdict(Refused{"sequence numbers begin at 1"}) : std::nullopt;
 }
 
+// [S19] A broken lock passes on when its lease's TTL is over. Without a TTL it would pass on at
+// once, while its holder still trusts it. Only the call that opens a lease shows that TTL.
+Verdict CheckMaxHold(const Operation& operation) {
+  const auto* call = detail::Find<LeaseCall>(operation);
+  const Take* take = call != nullptr ? TakeOf(*call) : nullptr;
+  if (take == nullptr || take->terms.max_hold.count() == 0) return std::nullopt;
+  const auto* open = std::get_if<OpenLease>(&call->action);
+  if (open != nullptr && open->ttl != kEndless) return std::nullopt;
+  return Refused{"a max-hold needs a session, or a lease that is opened with it and has a TTL"};
+}
+
 // One opinion for each thing that can be asked.
 struct Judge {
   template <class Other>
@@ -78,6 +89,7 @@ struct Judge {
     if (Verdict verdict = CheckSeq(call.seq)) return verdict;
     if (const auto* acquire = std::get_if<Acquire>(&call.operation)) return (*this)(*acquire);
     if (const auto* release = std::get_if<Release>(&call.operation)) return (*this)(*release);
+    if (Verdict verdict = CheckMaxHold(call.operation)) return verdict;
     return VerdictOf(ValidateOperation(call.operation));
   }
   Verdict operator()(const CancelRequest& cancel) const { return CheckSeq(cancel.seq); }

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "lockservice/server/checks.h"
 #include "tests/lockservice/server/server_fixture.h"
 
 namespace lockservice::server_server_test {
@@ -237,6 +238,17 @@ TEST_F(ServerTest, WaitsLeaveRoomForReleases) {
   EXPECT_EQ(ResponseTo<RetryReason>(unwatched), RetryReason::kWaitsUnwatched);
   EXPECT_EQ(ReplyOf(Ask(kAnn, ReleaseCall(ann, 3, Token(2)))), OperationReply(Released{0}));
   EXPECT_EQ(ReplyOf(Ask(kBob, AcquireCall(late, 1, "door"))), OperationReply(Granted{Token(3), 1}));
+}
+
+TEST(RefuseMalformedTest, S19_AMaxHoldNeedsALeaseThatIsKnownToHaveATtl) {
+  const Take take{.claims = {{"door"}}, .terms = {.max_hold = seconds{1}}};
+  const auto is_refused = [](const LeaseAction& action) {
+    return RefuseMalformed(CallRequest{SessionId{1}, 1, 1, LeaseCall{{}, action}}).has_value();
+  };
+  EXPECT_TRUE(is_refused(OpenLease{kEndless, "", take}));
+  EXPECT_TRUE(is_refused(TakeInLease{LeaseId{2}, take}));
+  EXPECT_FALSE(is_refused(OpenLease{seconds{10}, "", take}));
+  EXPECT_FALSE(is_refused(OpenLease{kEndless, "", Take{.claims = {{"door"}}}}));
 }
 
 TEST_F(ServerTest, RefusesWhatNoHonestClientSendsWithoutProposingIt) {
