@@ -40,5 +40,23 @@ TEST_F(PermissionTest, AnotherUsersFilesAndDirectoriesEndLockdWithACodeOfTheirOw
   ExpectNotPermitted({"run", "--cluster", cluster, "--dir", disk});
 }
 
+TEST_F(PermissionTest, AJobThatLockctlCouldNotEndIsRefusedBeforeTheLockIsAskedFor) {
+  const std::string sudo = dir() / "sudo";
+  std::filesystem::copy_file("/bin/true", sudo);
+  const auto run = [this](const std::vector<std::string>& job) {
+    std::vector<std::string> words{"--reuid=65534", "--regid=65534", "--clear-groups"};
+    words.insert(words.end(), {"env", "PATH=/nowhere:" + dir().string(), LOCKCTL_PATH});
+    words.insert(words.end(), {"--endpoints", "127.0.0.1:" + std::to_string(rig::FreePorts(1)[0])});
+    words.insert(words.end(), {"--patience", "1ms", "run", "a"});
+    words.insert(words.end(), job.begin(), job.end());
+    return RunToEnd("/usr/bin/setpriv", std::move(words)).exit_code;
+  };
+  EXPECT_EQ(run({"--", "sudo", "job"}), 69);
+  std::filesystem::permissions(sudo, std::filesystem::perms{04755});
+  EXPECT_EQ(run({"--", "sudo", "job"}), 77);
+  EXPECT_EQ(run({"--", sudo}), 77);
+  EXPECT_EQ(run({"-c", " sudo job | cat"}), 77);
+}
+
 }  // namespace
 }  // namespace process
