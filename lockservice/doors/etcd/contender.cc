@@ -64,7 +64,7 @@ const KeyRecord* Contender::FindRival() const {
     if (!below_.Contains(key.name)) return false;
     const bool is_deeper = key.tie && key.tie->lock != key.name && below_.Contains(key.tie->lock);
     if (is_deeper && newest && key.first_version > *newest) return true;
-    if (own == nullptr && found_ && !lacks_key_ && key.first_version > *found_) return true;
+    if (own == nullptr && found_ && key.first_version > *found_) return true;
     const bool is_in_queue = !is_of_mutex && key.tie && key.tie->lock == request_.name;
     if (&key != own && !is_in_queue && (own == nullptr || key.first_version <= own->first_version))
       rival = &key;
@@ -158,12 +158,6 @@ void Contender::PutOwnerKey(const Taken& taken) {
   call_.Edit(
       {.steps = {is_there, put, own, all}, .writer = lease_}, lease_,
       [this, taken](const Edited& edited) {
-        if (edited.fault == EditFault::kFull && found_ && taken.count == 1 &&
-            !std::exchange(lacks_key_, true)) {
-          return call_.Act(FreeHeld{{request_.name}, {taken.token}}, [this](const auto& /*reply*/) {
-            call_.CatchUp([this] { LookForRivals(); });
-          });
-        }
         if (edited.fault != EditFault::kNone) return then_({lease_, taken, edited.fault});
         const Outcome outcome{lease_, taken, {}, edited.results.at(2).page.keys.at(0).created};
         if (edited.results.back().page.count == 1) return then_(outcome);

@@ -62,7 +62,6 @@ class Contender {
   Pending stop_;
   std::optional<Version> asked_;  // when it first looked for rivals, after catching up
   std::optional<Version> found_;  // the rivals after it do not keep it from taking the lock
-  bool lacks_key_ = !IsName(key_);
   std::optional<Caller> keeper_;  // while it waits with its key
   bool watches_lease_ = false;
 };

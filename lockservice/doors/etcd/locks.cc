@@ -1,5 +1,6 @@
 // The calls under lock/ and election/. contender.h says how they wait.
 #include <functional>
+#include <limits>
 #include <utility>
 
 #include "lockservice/doors/etcd/contender.h"
@@ -35,6 +36,17 @@ void AnswerIfHeld(const Call& call, const std::string& name, LeaseId lease, Rene
   });
 }
 
+// For a grant whose key could not be written. Neither a rival nor an observer would see its holder.
+void GiveBackAndRefuse(const Call& call, const std::string& name,
+                       const Contender::Outcome& outcome) {
+  const auto refuse = [call, fault = outcome.fault](const OperationReply& /*reply*/) {
+    fault == EditFault::kNoLease ? AnswerLeaseEnded(call)
+                                 : call.Refuse(Code::kUnknown, Name(fault));
+  };
+  const Taken& taken = *outcome.taken;
+  taken.count == 1 ? call.Act(FreeHeld{{name}, {taken.token}}, refuse) : refuse({});
+}
+
 void RenewWhileWaiting(const Call& call, LeaseId lease) {
   call.exchange().After(kTtlWithoutLease / 3, [call, lease] {
     RenewThen(call, lease, [call, lease] { RenewWhileWaiting(call, lease); });
@@ -48,7 +60,8 @@ void LockInNewLease(const Call& call, const std::string& name) {
   if (!fit.ok()) return call.Fail(fit);
   call.Open(kTtlWithoutLease, "", [call, name](LeaseId lease) {
     RenewWhileWaiting(call, lease);
-    const auto then = [call, name, lease](const Contender::Outcome& /*outcome*/) {
+    const auto then = [call, name, lease](const Contender::Outcome& outcome) {
+      if (outcome.fault == EditFault::kFull) return GiveBackAndRefuse(call, name, outcome);
       AnswerIfHeld(call, name, lease, Renewer::kDoor);
     };
     call.exchange()
@@ -58,7 +71,6 @@ void LockInNewLease(const Call& call, const std::string& name) {
   });
 }
 
-// A new leader without a key could not be found, so it gives the lock back.
 void TakeOffice(const Call& call, const LockRequest& request, const Contender::Outcome& outcome) {
   if (!outcome.taken) return AnswerLeaseEnded(call);
   const Token token = outcome.taken->token;
@@ -67,11 +79,7 @@ void TakeOffice(const Call& call, const LockRequest& request, const Contender::O
     return call.Answer(CampaignResponse{
         call.Head(token), {request.name, key, NumberOf(outcome.created), request.lease}});
   }
-  const auto refuse = [call, fault = outcome.fault](const OperationReply& /*reply*/) {
-    fault == EditFault::kNoLease ? AnswerLeaseEnded(call)
-                                 : call.Refuse(Code::kUnknown, Name(fault));
-  };
-  outcome.taken->count == 1 ? call.Act(FreeHeld{{request.name}, {token}}, refuse) : refuse({});
+  GiveBackAndRefuse(call, request.name, outcome);
 }
 
 void WaitForOffice(const Call& call, const LockRequest& request, Renewer renewer) {
@@ -159,14 +167,17 @@ class Observer {
 
 }  // namespace
 
-// The lease may hold the lock also after a refusal: that of too many re-entries. The lock works
-// without its key too.
+// The lease may hold the lock also after a refusal: that of too many re-entries.
 void Lock(const Call& call, LockRequest request) {
+  const OwnerKey longest{request.name, std::numeric_limits<std::int64_t>::max()};
+  if (const paxos::Status valid = ValidateName(longest.Text()); !valid.ok())
+    return call.Fail(valid.Annotate("the lock's key, which is its name, a slash and its lease"));
   request.value.clear();
   if (request.lease == 0 && call.feed().level >= kKeysLevel)
     return LockInNewLease(call, request.name);
   const Renewer renewer = request.lease == 0 ? Renewer::kDoor : Renewer::kClient;
   const auto then = [call, name = request.name, renewer](const Contender::Outcome& outcome) {
+    if (outcome.fault == EditFault::kFull) return GiveBackAndRefuse(call, name, outcome);
     if (!outcome.taken || outcome.fault != EditFault::kNone)
       return AnswerIfHeld(call, name, outcome.lease, renewer);
     call.Answer(

@@ -306,7 +306,7 @@ TEST_F(EtcdDoorTest, U1_ALockFromBelowTheLevelIsShownAndFreedAfterTheUpgrade) {
   EXPECT_TRUE(ViewOf("a").is_free && ViewOf("b").is_free);
 }
 
-TEST_F(EtcdDoorTest, WithoutRoomForKeysLocksWork) {
+TEST_F(EtcdDoorTest, WithoutRoomForKeysLocksWorkUntilTheReserveIsUsedUp) {
   LockTable small({.values_max = 1});
   gateway_.table.Swap(small);
   ASSERT_EQ(Put("full", "").status, 200);
@@ -319,9 +319,12 @@ TEST_F(EtcdDoorTest, WithoutRoomForKeysLocksWork) {
     EXPECT_TRUE(Succeeds(TakeTxn(lease, "v", key)));  // the reserve
   EXPECT_TRUE(Succeeds(TakeTxn(lease, "v")));
   EXPECT_TRUE(Succeeds(FreeTxn(ValueIs("v"))));
-  Unlock(LockKey(lease));
-  EXPECT_EQ(Post("election/campaign", R"({"name":"YQ==","lease":)" + lease + "}").status, 500);
-  EXPECT_TRUE(ViewOf("a").is_free);
+  for (const char* call : {"lock/lock", "election/campaign"}) {
+    for (const std::string& id : {lease, std::string("0")}) {
+      EXPECT_EQ(Post(call, R"({"name":"YQ==","lease":)" + id + "}").status, 500) << call << id;
+      EXPECT_TRUE(ViewOf("a").is_free);
+    }
+  }
 }
 
 TEST_F(EtcdDoorTest, S34_ARecipeWaitsBehindAPlaceholderWhileAnotherDoorHasItsLock) {
@@ -546,8 +549,10 @@ TEST_F(EtcdDoorTest, RefusesAKeyThatStandsTwice) {
   EXPECT_EQ(gateway_.table.lease_count(), 0U);
 }
 
-TEST_F(EtcdDoorTest, UnlocksTheLongestName) {
-  const std::string name(kNameBytesMax, 'n');
+TEST_F(EtcdDoorTest, LocksOnlyANameThatLeavesRoomForItsKey) {
+  const std::string name(kNameBytesMax - std::string_view("/7fffffffffffffff").size(), 'n');
+  EXPECT_EQ(Wait(Lease(), name + "n").response.value().status, 400);
+  EXPECT_TRUE(ViewOf(name + "n").is_free);
   const std::string key = *DecodeBase64(ValueOf(Wait(Lease(), name).response.value(), "key"));
   Unlock(key);
   EXPECT_TRUE(ViewOf(name).is_free);
