@@ -108,9 +108,21 @@ Status RefuseChecks(const std::string& key, const json::value& value) {
   return Status::Ok();
 }
 
+// `consul lock` calls its session "Consul lock for 'COMMAND' at 'PREFIX'". A command line may hold
+// secrets, and whoever may read the lock sees the session's name.
+Status ReadName(const json::value& value, std::string& name) {
+  constexpr std::string_view kBegins = "Consul lock for '";
+  const std::string_view given = value.is_string() ? std::string_view(value.get_string()) : "";
+  const std::size_t at = given.rfind("' at '");
+  if (!given.starts_with(kBegins) || at == std::string_view::npos)
+    return ReadText("name", value, name);
+  name = std::string("Consul lock").append(given.substr(at + 1)).substr(0, kTextBytesMax);
+  return Status::Ok();
+}
+
 Status ReadField(const std::string& key, const json::value& value, Session& session) {
   if (value.is_null()) return Status::Ok();
-  if (key == "name") return ReadText(key, value, session.name);
+  if (key == "name") return ReadName(value, session.name);
   if (key == "node") return ReadText(key, value, session.node);
   if (key == "ttl") return ReadText(key, value, session.ttl);
   if (key == "behavior") return ReadText(key, value, session.behavior);

@@ -437,6 +437,13 @@ TEST_F(ConsulDoorTest, SaysWhatItDoesWhenAskedForMore) {
   }
 }
 
+TEST_F(ConsulDoorTest, KeepsNoCommandLineOfConsulLock) {
+  const std::string command = "job --password 'secret' at '" + std::string(300, 'x');
+  const std::string id = Create(R"({"Name":"Consul lock for ')" + command + R"(' at 'jobs/a'"})");
+  const std::string shown = Ask("GET", "/v1/session/info/" + id).body;
+  EXPECT_NE(shown.find(R"("Name":"Consul lock at 'jobs/a'")"), std::string::npos) << shown;
+}
+
 TEST_F(ConsulDoorTest, TakesTheLongestTextsAndRefusesLongerOnes) {
   const std::string text(256, 'x');
   const std::string ttl = std::string(254, '0') + "9s";
