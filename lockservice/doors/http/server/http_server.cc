@@ -14,8 +14,9 @@ bool FitsPattern(std::string_view path, std::string_view pattern) {
   return path.starts_with(pattern.substr(0, pattern.size() - 1));
 }
 
-HttpResponse Unadmitted(const Mount& mount, const paxos::Status& why) {
-  return mount.refuse ? mount.refuse(why) : ErrorResponse(401, "unauthenticated", why.message());
+HttpResponse Unadmitted(const Mount& mount, const paxos::Status& why,
+                        std::string_view code = "unauthenticated") {
+  return mount.refuse ? mount.refuse(why) : ErrorResponse(401, code, why.message());
 }
 
 }  // namespace
@@ -62,6 +63,9 @@ void HttpServer::Dispatch(ServedExchange& exchange, const paxos::net::Stream& st
   if (!mount->is_public) {
     if (!shown.has_value()) return exchange.Reply(Unadmitted(*mount, shown.error()));
     caller = context_.gateway.Admit(*shown);
+    // Access rules admit whoever shows nothing, as anonymous. So this server has none.
+    if (!caller.has_value() && !shown->certificate && shown->token.empty() && shown->user.empty())
+      return exchange.Reply(Unadmitted(*mount, caller.error(), "needs_certificate"));
     if (!caller.has_value()) return exchange.Reply(Unadmitted(*mount, caller.error()));
     caller->program = Find(request.headers, "user-agent").value_or("");
   }

@@ -52,7 +52,9 @@ async function send(path, {query = {}, body, signal, bearer = token}) {
   if (response.ok) return response;
   // An error without our JSON comes from a proxy that cannot reach the server.
   const said = await response.json().catch(() => null);
-  if (typeof said?.message === 'string') throw new Failure(response.status, said.message);
+  if (typeof said?.message === 'string') {
+    throw Object.assign(new Failure(response.status, said.message), {code: said.error});
+  }
   throw Object.assign(new Failure(0, `the answer is HTTP status ${response.status}`), {isOfProxy: true});
 }
 

@@ -13,6 +13,8 @@ export const caller = Object.assign(new EventTarget(), {
   user: () => (whoami.anonymous ? null : whoami.user),
   // The token that the reader signed in with is accepted no more.
   wasRefused: () => wasRefused,
+  // The server has TLS and no access file, so it takes no token.
+  needsCertificate: () => whoami.needsCertificate === true,
   mayBreak: (name) => whoami.rights.break.some((prefix) => name.startsWith(prefix)),
   // A prefix within `scope` whose names may be taken, or undefined if there is none.
   takableIn(scope) {
@@ -50,7 +52,7 @@ export async function askWhoami(options) {
     if (askedIn !== turn) return;
     const isRefused = wasRefused || hasToken();
     keepToken(null);
-    become(NOBODY, {isRefused});
+    become(failure.code === 'needs_certificate' ? {...NOBODY, needsCertificate: true} : NOBODY, {isRefused});
   }
 }
 

@@ -43,6 +43,8 @@ function why() {
 }
 
 export function showSignIn({signal}) {
+  byId('sign-in').hidden = caller.needsCertificate();
+  byId('sign-in-certificate').hidden = !caller.needsCertificate();
   update(byId('sign-in-why'), why());
   update(byId('sign-in-error'));
   byId('sign-in-plain').hidden = isSecureContext;
