@@ -243,7 +243,7 @@ class AdminClient {
     kMajority,  // it may have served, and is given up
   };
   Result<Names> Abandon(const std::string& group, Loss loss = Loss::kFounder);
-  // A read replica stays one. The member's priority does not move with it.
+  // A read replica stays one. A voter keeps its priority as leader.
   Result<Moves> Move(const ReplicaMove& move);
   // Moves all replicas of a host, dead or alive, to those of `to` that have the fewest. With one
   // new host in `to`, this replaces the host.

@@ -89,8 +89,10 @@ Result<Setup> SetupOfJoiner(const ServiceOptions& options, const Joining& joinin
       return Status(ErrorCode::kInvalidArgument,
                     TitleOf(other) + " is a read replica: Remove it, and Join without `replaces`");
     }
-    if (other.node != setup.self.replaces) {
-      if (Status apart = CheckApart(self, other); !apart.ok()) return apart;
+    if (other.node == setup.self.replaces) {
+      setup.self.priority = other.priority;
+    } else if (Status apart = CheckApart(self, other); !apart.ok()) {
+      return apart;
     }
     setup.others.push_back({other.node, other.name, other.peer_address, other.client_address});
   }

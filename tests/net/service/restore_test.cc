@@ -488,6 +488,22 @@ TEST_F(RestoreTest, ARetiredHostJoinsNothingEvenAfterARestore) {
   }
 }
 
+TEST_F(RestoreTest, AReplicaThatMovesKeepsItsPriority) {
+  Create({"one"}, "ab");
+  HostOf('c');
+  const auto client = *Client::Make(ClientFor("one"));
+  const auto member = [&client](const std::string& name) {
+    const MembersStatus all = *client->AskForMembers().get();
+    for (const MemberStatus& each : all.members) {
+      if (each.member.name == name) return each.member;
+    }
+    return MemberInfo{};
+  };
+  ASSERT_TRUE(client->ChangeMembers(UpdateMember{.node = member("b").node, .priority = 7}).get());
+  ASSERT_EQ(MessageOf(Admin()->Move({"one", "b", "c"})), "no error");
+  EXPECT_EQ(member("c").priority, 7U);
+}
+
 TEST_F(RestoreTest, AHostTakesNoRegisterFromAHostOfAnotherFleet) {
   Create({"one"}, "a");
   detail::Register foreign;
