@@ -56,7 +56,7 @@ Result<BackupInfo> CheckBackup(const std::string& path, std::unique_ptr<ServiceM
 // backups refuse each other, as do the servers and clients of the old cluster [N1].
 //
 // The backup's sessions expire after their TTLs. Log time and command indexes go on from the
-// backup's, so the new cluster repeats those that the old one has reached since. After a failure
+// backup's. Fences and the positions of events lie above all of the old cluster's. After a failure
 // or a crash it can be repeated, like Service::Init.
 Status Restore(const ServiceOptions& options, const Founding& founding, const std::string& path,
                std::unique_ptr<ServiceMachine> machine);

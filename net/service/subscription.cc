@@ -74,11 +74,12 @@ class EventReader : public std::enable_shared_from_this<EventReader> {
     Result<EmittedPage> page = bytes ? Decode<EmittedPage>(*bytes) : bytes.error();
     // [E1] A page follows a linearizable read, after which a server knows its cluster's id. A
     // refusal may say that the other cluster's log is too short for the position.
+    const ErrorCode code = page ? ErrorCode::kOk : page.error().code();
     const bool is_of_another_cluster =
         page ? instance_ != InstanceId{} && instance_ != caller.instance()
-             : page.error().code() == ErrorCode::kInvalidArgument &&
+             : code == ErrorCode::kInvalidArgument &&
                    paxos::detail::AreOtherInstances(instance_, caller.instance());
-    if (is_of_another_cluster)
+    if (is_of_another_cluster || code == ErrorCode::kForeign)
       return BreakOff("the subscription's position is of another cluster of the same name");
     if (!page) return page.error();
     TieTo(caller);
@@ -87,7 +88,7 @@ class EventReader : public std::enable_shared_from_this<EventReader> {
     if (page->compacted) {
       return BreakOff(
           "the subscription has fallen behind: the servers have forgotten events that it has not "
-          "read");
+          "read, or the cluster was restored or made anew");
     }
     std::ranges::move(page->events, std::back_inserter(events_));
     read_.after = page->through;

@@ -152,6 +152,11 @@ void SessionClient::LoseSession() {
   EndSessionCalls(CallFailure::kSessionLost, "the session has ended");
 }
 
+void SessionClient::OnOtherCluster() {
+  if (validity_.IsOpen()) return LoseSession();
+  EndSessionCalls(CallFailure::kCancelled, "withdrawn");
+}
+
 void SessionClient::EndSessionCalls(CallFailure why, const std::string& message) {
   calls_.CompleteAllOfSession({why, message});
   ensures_.EndAll(CallError{why, message}, calls_.ended());

@@ -163,6 +163,9 @@ class SessionClient {
   void OnSilent(Instant now, LinkId link);
   // Another server has named the leader. False: the client is there already, or on its way.
   bool OnNewLeader(Instant now, const std::string& address);
+  // [N3] Another cluster has taken the place of its own. The session is lost. Without one, no call
+  // was sent, and all end as cancelled.
+  void OnOtherCluster();
   // Before OnConnected: the server is reached only through the one at `address`.
   void OnRelayedBy(LinkId link, const std::string& address) {
     if (link_.IsCurrent(link)) link_.OnRelayedBy(address);

@@ -15,7 +15,8 @@
 
 namespace paxos {
 
-// The `number`th event, from 0, of the command `index`. EventPosition{} lies before all events.
+// The `number`th event, from 0, of a command. Clients of a Service see that command's `index` in
+// their cluster's numbering (numbering.h). EventPosition{} lies before all events.
 struct EventPosition {
   CommandIndex index{};
   std::uint32_t number = 0;

@@ -13,6 +13,15 @@ constexpr std::size_t kEventPageBytes = 256 * 1024;
 // events for all of them in one turn would cost the new leader its heartbeats.
 constexpr std::size_t kEventSearchBytesPerTurn = 16 * 1024 * 1024;
 
+QuestionAnswered AsShown(EmittedPage page, const Numbering& numbering) {
+  const EventPosition begin = page.events.empty() ? page.through : page.events.front().position;
+  if ((page.more || !page.events.empty()) && numbering.IsInherited(begin))
+    page = {.through = page.through, .compacted = true};
+  for (EmittedEvent& event : page.events) event.position = numbering.Shown(event.position);
+  page.through = numbering.Shown(page.through);
+  return {Encode(page)};
+}
+
 }  // namespace
 
 Subscriptions::Subscriptions(SessionServer& calls, const ApplyScheduler& apply,
@@ -28,7 +37,13 @@ Subscriptions::Subscriptions(SessionServer& calls, const ApplyScheduler& apply,
 void Subscriptions::OnRequest(Instant now, const Asker& asker, ReadEmitted read) {
   now_ = now;
   calls_.Read(now, asker, [this, read = std::move(read)](const Asker& to) mutable {
-    if (read.is_from_now) read.after = EndOf(calls_.applied());
+    const Numbering numbering = calls_.sessions().terms().numbering();
+    if (numbering.first != 0 && numbering.instance != calls_.node().replica().instance())
+      return tell_(to, RetryReason::kOverloaded);  // it is still the backup's
+    const auto after = read.is_from_now ? EndOf(calls_.applied()) : numbering.Own(read.after);
+    if (!after)
+      return tell_(to, QuestionAnswered{Encode(EmittedPage{{}, read.after, false, true})});
+    read.after = *after;
     if (read.after.index <= calls_.applied()) return Answer(to, std::move(read));
     tell_(to, Refused{"the log has not reached that position: it is of another cluster, or of the "
                       "time before a backup was restored"});
@@ -55,7 +70,7 @@ void Subscriptions::Answer(const Asker& asker, ReadEmitted read) {
     return true;
   });
   if (!page.events.empty() || page.more || page.compacted || read.wait.count() <= 0)
-    return tell_(asker, QuestionAnswered{Encode(page)});
+    return tell_(asker, AsShown(std::move(page), calls_.sessions().terms().numbering()));
   const Instant until = now_ + std::min(std::exchange(read.wait, {}), kEventWaitMax);
   read.after = page.through;
   if (!watchers_.Add({asker, std::move(read), until}, events))

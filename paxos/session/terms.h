@@ -9,6 +9,7 @@
 #include <string>
 
 #include "paxos/codec/archive.h"
+#include "paxos/session/numbering.h"
 #include "paxos/session/server_options.h"
 #include "paxos/time.h"
 
@@ -20,8 +21,9 @@ struct Agreement {
   std::string shapes{};            // SessionStateMachine::Shapes
   bool holds_level = false;        // an operator keeps the shapes and the machine level as they are
   std::uint32_t build = 0;         // the ProgramId::build whose states have been compared [C4]
+  Numbering numbering{};
   friend bool operator==(const Agreement&, const Agreement&) = default;
-  friend PAXOS_SERIALIZE(Agreement, sessions, shapes, holds_level, build);
+  friend PAXOS_SERIALIZE(Agreement, sessions, shapes, holds_level, build, numbering);
 };
 
 // A leader's clock showed `time` at `log_time`. From there the time of day runs with log time.
@@ -45,6 +47,9 @@ struct Terms {
   [[nodiscard]] bool empty() const { return !agreement && !clock; }
   [[nodiscard]] std::string_view shapes() const {
     return agreement ? std::string_view(agreement->shapes) : std::string_view();
+  }
+  [[nodiscard]] Numbering numbering() const {
+    return agreement ? agreement->numbering : Numbering{};
   }
   friend PAXOS_SERIALIZE(Terms, agreement, clock);
 };

@@ -24,8 +24,9 @@ ProgramId ProgramIdOf(const OwnTerms& own, std::uint32_t build) {
 }
 
 Status CheckFitsSlot(const OwnTerms& own, const ReplicaOptions& replica) {
+  const Numbering widest{InstanceId{UINT64_MAX}, UINT64_MAX, CommandIndex{UINT64_MAX}};
   const Command longest =
-      CommandOf(TimeOfDay::min()) + CommandOf({own.sessions, own.shapes, true, UINT32_MAX});
+      CommandOf(TimeOfDay::min()) + CommandOf({own.sessions, own.shapes, true, UINT32_MAX, widest});
   const std::size_t bytes = EncodedSizeBound(Entry{.commands = {longest}});
   if (bytes <= replica.batch_bytes_max) return Status::Ok();
   return {ErrorCode::kInvalidArgument, "batch_bytes_max must be at least " + std::to_string(bytes) +
@@ -44,7 +45,8 @@ std::optional<Command> TermsKeeper::Follow(Instant now, const Terms& terms, Comm
     node_.LimitMachineLevel(HasOlderMember() && !holds_level_ ? UINT32_MAX : 0);
     return std::nullopt;
   }
-  if (!is_established_ || agreeing_) {
+  const InstanceId instance = node_.replica().instance();  // it follows the raise at once
+  if (!is_established_ || agreeing_ || instance == InstanceId{}) {
     node_.LimitMachineLevel(0);
     return std::nullopt;
   }
@@ -53,6 +55,7 @@ std::optional<Command> TermsKeeper::Follow(Instant now, const Terms& terms, Comm
   next_look_ = now + options.heartbeat_interval / 2;
 
   Agreement next = terms.agreement ? NextAgreement(*terms.agreement) : FirstAgreement(applied);
+  if (next.numbering.instance != instance) next.numbering = NumberingAfter(next.numbering, applied);
   if (wanted_hold_) next.holds_level = *std::exchange(wanted_hold_, std::nullopt);
   const bool is_settled = next == terms.agreement;
   const bool may_rise = is_settled && !holds_level_ && next.shapes == own_.shapes;
@@ -98,6 +101,17 @@ Agreement TermsKeeper::FirstAgreement(CommandIndex applied) const {
   return NextAgreement({.sessions = own_.sessions});
 }
 
+// A log that begins with a backup has that as its snapshot of slot 1.
+Numbering TermsKeeper::NumberingAfter(const Numbering& earlier, CommandIndex applied) const {
+  const Replica& replica = node_.replica();
+  Numbering next{replica.instance(), FirstNumberAt(own_.clock(), earlier.first)};
+  const SnapshotInfo& snapshot = replica.compaction().newest();
+  const bool is_unused =
+      is_founding_ && snapshot.mark <= Slot{1} && snapshot.position.last_index == applied;
+  if (is_unused || earlier.instance != InstanceId{}) next.last_inherited = applied;
+  return next;
+}
+
 Agreement TermsKeeper::NextAgreement(Agreement agreed) const {
   if (agreed.sessions != own_.sessions && DoAllHave(&ProgramId::sessions))
     agreed.sessions = own_.sessions;
@@ -131,7 +145,8 @@ void TermsKeeper::FollowFounding(Instant now, const Terms& terms) {
   if (founding_end_ == kNever && (replica.IsLeading() || replica.leader_hint()))
     founding_end_ = now + kTimeoutsOfFounding * replica.options().election_timeout_max;
   const bool has_its_level = holds_level_ || levels().machine >= replica.options().levels.machine;
-  const bool is_done = terms.agreement && levels().core >= kTermsLevel && has_its_level;
+  const bool is_done = terms.agreement && levels().core >= kTermsLevel && has_its_level &&
+                       terms.numbering().instance == replica.instance();
   is_founding_ = !is_done && !HasOlderMember() && now < *founding_end_;
 }
 

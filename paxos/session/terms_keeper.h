@@ -63,6 +63,7 @@ class TermsKeeper {
   bool CompareStates(Instant now);
   [[nodiscard]] bool HasOlderMember() const;
   [[nodiscard]] Agreement FirstAgreement(CommandIndex applied) const;
+  [[nodiscard]] Numbering NumberingAfter(const Numbering& earlier, CommandIndex applied) const;
   [[nodiscard]] Agreement NextAgreement(Agreement agreed) const;
   [[nodiscard]] bool DoAllHave(std::uint32_t ProgramId::*part) const;
   [[nodiscard]] const Levels& levels() const { return node_.replica().learner().position().levels; }

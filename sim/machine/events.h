@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -24,16 +25,19 @@ class EventJudge {
 
   // What the command `index` has emitted.
   void OnEmitted(CommandIndex index, std::vector<EmittedEvent> events);
-  // For a new subscriber: the whole or the beginning of a name that was emitted. None: there is no
-  // event yet.
+  // [N3] Subscribers see each command's index raised by so much. It must precede the first event.
+  void ShiftBy(std::uint64_t shift);
+  // For a new subscriber: the whole or the beginning of a name that was emitted, at times with a
+  // position of an earlier cluster. None: there is no event yet.
   [[nodiscard]] std::optional<ReadEmitted> DrawRead(Random& random) const;
   // `acknowledged`: a client had the reply of this command when the page was asked for.
-  void Judge(const ReadEmitted& read, CommandIndex acknowledged, const EmittedPage& page) const;
+  void Judge(ReadEmitted read, CommandIndex acknowledged, EmittedPage page) const;
 
  private:
   const std::size_t kept_bytes_;
   std::vector<EmittedEvent> events_;
   CommandIndex applied_{};
+  std::uint64_t shift_ = 0;
 };
 
 }  // namespace paxos::sim::detail

@@ -81,6 +81,8 @@ void MachineJudge::OnApply(NodeId /*node*/, const ApplyContext& context,
   const std::size_t calls = machine_.calls().size();
 
   const Applied applied = table_.Apply(context, command);
+  if (const auto numbering = table_.terms().numbering(); numbering.last_inherited)
+    events_.ShiftBy(numbering.first - numbering.last_inherited->value());
   events_.OnEmitted(context.index, machine_.TakeEmitted());
   if (machine_.calls().size() > calls) {
     OnCallMade(machine_.calls().back());

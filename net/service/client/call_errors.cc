@@ -66,6 +66,11 @@ void CallErrors::OnAnswer(const SessionAnswer& answer, AwaitedCall* awaited) {
 Status CallErrors::Explain(const CallError& error, const AwaitedCall& awaited,
                            bool is_connected) const {
   const std::string unsure = awaited.kind == Kind::kCall ? kMayTakeEffect : "";
+  if (awaited.is_of_another_cluster) {
+    if (error.why == CallFailure::kCancelled) return other_cluster_.WithoutEffect();
+    return other_cluster_.WithMessage(other_cluster_.message() +
+                                      ". The call may have taken effect in the former cluster");
+  }
   switch (error.why) {
     case CallFailure::kRefused:
       return StatusOfRefusal(error);
@@ -88,11 +93,6 @@ Status CallErrors::Explain(const CallError& error, const AwaitedCall& awaited,
 }
 
 Status CallErrors::ExplainWithdrawal(const AwaitedCall& awaited) const {
-  if (awaited.is_of_another_cluster) {
-    return {ErrorCode::kForeign,
-            "the client has met another cluster of the same name, and does not ask that one for "
-            "the change. It may go on in the first cluster"};
-  }
   if (awaited.is_cancelled)
     return Cancelled("it was cancelled in time, and has no effect").WithoutEffect();
   const std::string cause = WhatIsSlow().empty() ? trouble_ : WhatIsSlow();

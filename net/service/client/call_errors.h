@@ -24,8 +24,8 @@ struct AwaitedCall {
   Duration limit{};
   bool is_withdrawn_when_late = false;
   bool is_cancelled = false;
-  bool is_of_another_cluster = false;
-  Instant give_up_at = kNever;  // if its withdrawal is not confirmed by then
+  bool is_of_another_cluster = false;  // see OnOtherCluster
+  Instant give_up_at = kNever;         // if its withdrawal is not confirmed by then
 };
 
 // A change is asked for again and again, outside any session, and an earlier asking may have begun
@@ -38,6 +38,7 @@ class CallErrors {
   void OnConnecting(const Connect& wish) { server_ = wish; }
   void OnConnected() { has_connected_ = true; }
   void OnLost(const Status& why);
+  void OnOtherCluster(const Status& why) { other_cluster_ = why; }
   void OnBusy(const std::string& notice);
   void OnReply(Instant now) {
     trouble_.clear();
@@ -63,6 +64,7 @@ class CallErrors {
   Connect server_{};
   bool has_connected_ = false;
   std::string trouble_;
+  Status other_cluster_;
   bool lacks_group_ = false;  // the host that it has lost last
   Instant replied_at_ = Instant::min();
   std::string slow_;  // the last notice of a busy server

@@ -227,6 +227,7 @@ void Caller::Close(std::function<void()> then) {
 Instant Caller::OnTurn(Instant now) {
   answered_at_.reset();
   AskWhatIsDue(now);
+  if (guard_.has_error() && !is_closed_) EndAll();
   calls_.AdvanceAndSend(now, [this](RequestId id, const auto& body) {
     if (const auto notice = announcer_.BeforeSending(CallId(id.value()), body))
       connection_.Send(detail::kShapesRequest, Question{Encode(*notice)});
@@ -252,11 +253,8 @@ void Caller::AskWhatIsDue(Instant now) {
   }
 }
 
-// Versions of the members count anew in each cluster.
 void Caller::LearnServers() {
   if (is_instance_owed_) return;
-  if (paxos::detail::AreOtherInstances(members_instance_, instance())) members_version_ = 0;
-  if (instance() != InstanceId{}) members_instance_ = instance();
   const auto known = Decode<MembersReport>(members_report_);
   if (!learns_servers_ || !known || known->members.version < members_version_) return;
   members_version_ = known->members.version;
@@ -273,17 +271,15 @@ void Caller::LearnServers() {
   held_.clear();
 }
 
-// The members are the first thing that a server tells, so no call is made in a group that a restore
-// has replaced, unless the client has never seen its successor.
+// The members are the first thing that a server tells. Their versions count anew in each cluster.
 Status Caller::CheckEpoch(std::string_view members_report) {
   const auto told = Decode<MembersReport>(members_report);
   if (!told) return Status::Ok();
-  const std::uint64_t epoch = detail::EpochOf(told->members.founders);
-  if (epoch < epoch_)
-    return {ErrorCode::kForeign,
-            "its group is older than one of that name which this client has used"};
-  if (std::exchange(epoch_, epoch) != epoch) members_version_ = 0;
-  return Status::Ok();
+  const std::uint64_t before = guard_.epoch();
+  Status status = guard_.OnEpoch(endpoint_, detail::EpochOf(told->members.founders));
+  if (guard_.epoch() != before) members_version_ = 0;
+  // [U1] No older server takes part in a cluster that has an id.
+  return status.ok() && is_server_older_ ? guard_.OnInstance(endpoint_, {}) : status;
 }
 
 void Caller::Deliver(EndedCall& ended) {
@@ -318,7 +314,7 @@ void Caller::Connect(const paxos::Connect& wish) {
 }
 
 void Caller::Disconnect() {
-  TieChanges();
+  is_link_up_ = false;
   connection_.Close();
 }
 
@@ -328,38 +324,32 @@ void Caller::OnAccepted(ServerKind server) {
   attempts_ = 0;
   members_report_.clear();
   is_instance_owed_ = server == ServerKind::kChecksTies;
-  const bool has_changes = changes_instance_ != InstanceId{};
-  if (is_instance_owed_ && (has_changes || has_held_questions()))
+  is_server_older_ = !is_instance_owed_;
+  const bool has_instance = guard_.instance() != InstanceId{} || guard_.epoch() != 0;
+  if (is_instance_owed_ && (has_instance || has_held_questions()))
     return connection_.Send(kTieRequest, Question{Encode(paxos::detail::Ties{})});
-  if (has_changes) EndChanges();  // [U1] no older server takes part in a cluster that has an id
+  if (has_instance) return;  // it is left at its first words
   is_link_up_ = true;
   calls_.OnConnected(link_, server);
 }
 
-void Caller::OnInstance(const SessionAnswer& notice) {
+Status Caller::OnInstance(const SessionAnswer& notice) {
+  const InstanceId told = paxos::detail::InstanceIn(notice);
+  if (Status own = guard_.OnInstance(endpoint_, told); !own.ok()) return own;
   is_instance_owed_ = false;
-  if (paxos::detail::AreOtherInstances(changes_instance_, paxos::detail::InstanceIn(notice)))
-    EndChanges();
   if (!std::exchange(is_link_up_, true)) calls_.OnConnected(link_, ServerKind::kChecksTies);
   calls_.OnAnswer(net::Now(), link_, kTieRequest, notice);
   LearnServers();
+  return Status::Ok();
 }
 
-// A change is asked for outside any session, and node ids repeat in a cluster of the same name.
-void Caller::TieChanges() {
-  const bool was_up = std::exchange(is_link_up_, false);
-  const auto is_change = [](const auto& each) { return each.second.kind == Kind::kChange; };
-  if (delayed_.empty() && std::ranges::none_of(awaited_, is_change))
-    changes_instance_ = {};
-  else if (was_up && (is_instance_owed_ || instance() != InstanceId{}))
-    changes_instance_ = members_instance_;  // the last id that a server has told
-}
-
-void Caller::EndChanges() {
-  changes_instance_ = {};
+// What was asked of one cluster is not asked of another. The error waits for a request.
+void Caller::EndAll() {
+  calls_.OnOtherCluster();
   AskWhatIsDue(kNever);
+  if (awaited_.begin() == awaited_.end()) return;
+  errors_.OnOtherCluster(guard_.TakeError());
   for (auto& [id, awaited] : awaited_) {
-    if (awaited.kind != Kind::kChange) continue;
     awaited.is_of_another_cluster = true;
     calls_.StopAsking(id);
   }
@@ -376,10 +366,7 @@ Status Caller::OnResponse(std::string_view payload) {
   const auto response = paxos::detail::DecodeWithReasons<SessionResponse>(payload);
   if (!response) return response.error();
   if (response->id == detail::kShapesRequest) return Status::Ok();
-  if (response->id == kTieRequest) {
-    OnInstance(response->answer);
-    return Status::Ok();
-  }
+  if (response->id == kTieRequest) return OnInstance(response->answer);
   if (response->id == RequestId{}) {
     if (const auto* news = std::get_if<QuestionAnswered>(&response->answer)) {
       if (Status newest = CheckEpoch(news->payload); !newest.ok()) return newest;
@@ -403,7 +390,7 @@ Status Caller::OnResponse(std::string_view payload) {
 
 void Caller::Lose(const Status& why) {
   errors_.OnLost(why);
-  TieChanges();
+  is_link_up_ = false;
   calls_.OnDisconnected(net::Now(), link_);
 }
 

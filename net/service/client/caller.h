@@ -13,6 +13,7 @@
 
 #include "net/runtime.h"
 #include "net/service/client/call_errors.h"
+#include "net/service/client/instance_guard.h"
 #include "net/service/client/service_connection.h"
 #include "net/service/client/shapes_announcer.h"
 #include "net/service/future.h"
@@ -69,7 +70,10 @@ class Caller final : private net::TurnHandler {
   void PassQuestionsTo(Caller& reader);
   // It avoids its home while that is of another cluster than the server to which `other` is
   // connected. `other` must outlive it.
-  void KeepToClusterOf(const Caller& other) { guide_ = &other; }
+  void KeepToClusterOf(const Caller& other) {
+    guide_ = &other;
+    guard_ = other.guard_;
+  }
   // In the callback of a page of events: the cluster whose positions it has; 0: one without an id.
   [[nodiscard]] InstanceId instance() const { return calls_.instance(); }
   // Why the last server was of no use; may be empty.
@@ -107,9 +111,8 @@ class Caller final : private net::TurnHandler {
   void Disconnect();
   void OnAccepted(paxos::detail::ServerKind server);
   Status CheckEpoch(std::string_view members_report);
-  void OnInstance(const SessionAnswer& notice);
-  void TieChanges();
-  void EndChanges();
+  Status OnInstance(const SessionAnswer& notice);
+  void EndAll();
   Status OnResponse(std::string_view payload);
   void Lose(const Status& why);
 
@@ -133,14 +136,11 @@ class Caller final : private net::TurnHandler {
   std::string home_;
   const Caller* guide_ = nullptr;
   bool is_instance_owed_ = false;  // by this connection's server
-  // The cluster that was asked for the changes which were under way when a connection ended. While
-  // this is not 0, a server is sent nothing before it has told its own instance.
-  InstanceId changes_instance_{};
+  bool is_server_older_ = false;   // than instance ids
+  detail::InstanceGuard guard_;
   bool is_link_up_ = false;
   std::string members_report_;        // the newest on this connection
   std::vector<std::string> servers_;  // their addresses, as told last
-  InstanceId members_instance_{};
-  std::uint64_t epoch_ = 0;  // the highest that a server has told
   std::uint64_t members_version_ = 0;
   OnMembers on_members_;
   bool holds_questions_ = false;

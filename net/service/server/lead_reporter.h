@@ -2,6 +2,8 @@
 // on_lead_lost. All calls come from the server's loop.
 #pragma once
 
+#include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <utility>
 
@@ -37,14 +39,24 @@ class LeadReporter {
     if (ballot_) return;
     WithdrawFence();
     if (!calls_.IsEstablished()) return;
+    const paxos::detail::Numbering numbering = calls_.sessions().terms().numbering();
+    if (!IsInForce(numbering)) return;
     ballot_ = replica().proposer().ballot();
     has_fence_ = true;
     const std::uint64_t epoch = EpochOf(replica().options().membership.voters());
-    if (on_lead_) on_lead_(FirstOfEpoch(epoch) + replica().learner().prefix().value());
+    const std::uint64_t first = std::max(FirstOfEpoch(epoch), numbering.first);
+    if (on_lead_) on_lead_(first + replica().learner().prefix().value());
   }
 
  private:
   [[nodiscard]] const Replica& replica() const { return calls_.node().replica(); }
+  // [N3] A log that was never raised is new, and gets its numbering once all founders are up. One
+  // with older members goes on without.
+  [[nodiscard]] bool IsInForce(const paxos::detail::Numbering& numbering) const {
+    const std::uint32_t level = replica().learner().position().levels.core;
+    if (level < kTermsLevel) return level > kSnapshotLevel;
+    return numbering.first != 0 && numbering.instance == replica().instance();
+  }
 
   const SessionServer& calls_;
   const decltype(ServiceOptions::on_lead) on_lead_;

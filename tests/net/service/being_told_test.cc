@@ -87,7 +87,7 @@ TEST_F(SubscriptionTest, WaitingWritesNothingAndALimitOrCancelLosesNothing) {
 
 TEST_F(SubscriptionTest, APositionOfAnotherClusterIsRefused) {
   FoundDesks("a");
-  Subscription bells(*services_['a'], "", EndOf(CommandIndex{1'000'000}));
+  Subscription bells(*services_['a'], "", EndOf(CommandIndex{UINT64_MAX}));
   EXPECT_TRUE(Says(MessageOf(bells.Next().get()), "has not reached that position"));
 }
 

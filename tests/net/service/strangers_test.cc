@@ -1,10 +1,13 @@
 // Clients meet sessions and positions that are not theirs: those of another user, or of another
 // cluster with the same name.
+#include <atomic>
+
 #include "net/runtime.h"
 #include "net/server_connection.h"
 #include "net/service/certificates.h"
 #include "net/service/protocol.h"
 #include "net/tls/tls.h"
+#include "paxos/session/numbering.h"
 #include "quorate/admin.h"
 #include "quorate/client.h"
 #include "tests/net/service/desk.h"
@@ -76,6 +79,11 @@ class StrangersTest : public DeskCluster {
   static Result<int> Ring(Client& client) {
     return TypedClient<Desk>(client).Call(Desk::Ring{"bell"}).get();
   }
+  template <class T>
+  static bool IsRefused(const Result<T>& result) {
+    return Says(MessageOf(result), "another cluster of the same name") &&
+           result.error().code() == ErrorCode::kForeign;
+  }
   std::string Issue(Holder holder, const std::string& name) {
     std::string tls = folder_ / (name + "-tls");
     EXPECT_EQ(IssueCertificate({folder_ / "ca", "tally", holder, name, tls}), Status::Ok());
@@ -117,14 +125,39 @@ TEST_F(StrangersTest, X1_ClientsOfADeletedClusterLeaveTheNewSessionsAlone) {
   const auto second = QuietClient(both);
   ASSERT_TRUE(Ring(*first) && Ring(*second) && Ring(*first));
 
-  const Result<int> lost = Ring(*calling);
-  ASSERT_FALSE(lost);
-  EXPECT_TRUE(lost.error().MayHaveTakenEffect());
-  ASSERT_TRUE(closing->AskForMembers().get());
+  EXPECT_TRUE(IsRefused(Ring(*calling)));
+  EXPECT_TRUE(IsRefused(closing->AskForMembers().get()));
   closing.reset();
   EXPECT_EQ(Ring(*first).value_or(0), 4);
   EXPECT_EQ(Ring(*second).value_or(0), 5);
-  EXPECT_EQ(Ring(*calling).value_or(0), 6);
+  EXPECT_TRUE(IsRefused(Ring(*calling)));
+}
+
+TEST_F(StrangersTest, N3_AClientThatOnlyReadsDoesNotTakeANewClusterForItsData) {
+  Found("a");
+  const auto client = QuietClient(ClientAddress('a'));
+  ASSERT_TRUE(services_.at('a')->Call("add").get());
+  ASSERT_EQ(*client->Ask("sum").get(), "1");
+  Destroy('a');
+  Found("a");
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_TRUE(IsRefused(client->Ask("sum").get()));
+    EXPECT_TRUE(IsRefused(client->AskLocal("sum").get()));
+  }
+  EXPECT_EQ(*QuietClient(ClientAddress('a'))->Ask("sum").get(), "0");
+}
+
+TEST_F(StrangersTest, N3_AClientReturnsToItsOwnClusterFromAStranger) {
+  Found("a");
+  const auto client = QuietClient(ClientAddress('a') + "," + ClientAddress('b'));
+  ASSERT_EQ(*client->Call("add").get(), "1");
+  services_.erase('a');
+  Found("b");
+  EXPECT_TRUE(IsRefused(client->Ask("sum").get()));
+  Start('a');
+  EXPECT_TRUE(Eventually([&] { return client->Ask("sum").get().value_or("") == "1"; }));
+  EXPECT_EQ(*client->Call("add").get(), "2");
+  EXPECT_EQ(*services_.at('b')->Ask("sum").get(), "0");
 }
 
 TEST_F(StrangersTest, X1_AWaitingCallIsNotAppliedInTheNewCluster) {
@@ -145,7 +178,7 @@ TEST_F(StrangersTest, E1_ASubscriptionDoesNotReadOnInTheNewCluster) {
   Subscription begun(*client, "", {});
   ASSERT_TRUE(Ring(*services_.at('a')) && begun.Next().get());
   Subscription unread(*client, "", *client->AskForEventPosition().get());
-  Subscription ahead(*client, "", EndOf(CommandIndex(1'000'000)));
+  Subscription ahead(*client, "", EndOf(CommandIndex(UINT64_MAX)));
   Destroy('a');
   FoundAlone('a');
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(Ring(*services_.at('a')));
@@ -155,7 +188,88 @@ TEST_F(StrangersTest, E1_ASubscriptionDoesNotReadOnInTheNewCluster) {
     ASSERT_TRUE(Says(MessageOf(event), "another cluster of the same name"));
     EXPECT_EQ(event.error().reason(), ErrorReason::kFellBehind);
   }
-  EXPECT_TRUE(Subscription(*client, "", {}).Next().get());
+  EXPECT_TRUE(Subscription(*QuietClient(ClientAddress('a')), "", {}).Next().get());
+}
+
+// The old cluster has a backup after one event, and then gives out more positions and fences.
+class SuccessorTest : public StrangersTest {
+ protected:
+  void SetUp() override {
+    options_.on_lead = [this](std::optional<std::uint64_t> fence) {
+      if (fence) fence_ = *fence;
+    };
+    FoundAlone('a');
+    ASSERT_TRUE(Ring(*services_.at('a')));
+    tag_ = Backup({.servers = ClientAddress('a'), .timeout = kPatience}, folder_ / "backup")->tag;
+    UseAndLose();
+  }
+  void TearDown() override { services_.clear(); }
+  void UseAndLose() {
+    for (int i = 0; i < 3; ++i) {
+      services_.erase('a');
+      StartDesk('a');
+      ASSERT_TRUE(Ring(*services_.at('a')));
+      positions_.push_back(*services_.at('a')->AskForEventPosition().get());
+    }
+    Destroy('a');
+    old_fence_ = fence_.exchange(0);
+  }
+  void RestoreAlone() {
+    ASSERT_EQ(Restore(OptionsOf('a'), {"tally" + tag_, "a", {Server('a')}}, folder_ / "backup",
+                      std::make_unique<Typed<Desk>>()),
+              Status::Ok());
+    StartDesk('a');
+  }
+  void ExpectNothingRepeats() {
+    Service& service = *services_.at('a');
+    Subscription own(service, "", *service.AskForEventPosition().get());
+    for (int i = 0; i < 30; ++i) ASSERT_TRUE(Ring(service));
+    EXPECT_GT(own.Next().get()->position, positions_.back());
+    for (const EventPosition& stored : positions_) {
+      const Result<EmittedEvent> event = Subscription(service, "", stored).Next().get();
+      ASSERT_FALSE(event);
+      EXPECT_EQ(event.error().reason(), ErrorReason::kFellBehind);
+    }
+    ASSERT_TRUE(Eventually([this] { return fence_ != 0; }));
+    EXPECT_GT(fence_, old_fence_);
+  }
+
+  std::atomic<std::uint64_t> fence_ = 0;
+  std::uint64_t old_fence_ = 0;
+  std::vector<EventPosition> positions_;
+  std::string tag_;
+};
+
+TEST_F(SuccessorTest, N3_ANewClusterRepeatsNoFenceAndNoPosition) {
+  FoundAlone('a');
+  ExpectNothingRepeats();
+}
+
+TEST_F(SuccessorTest, N3_NorDoTwoRestoresOfOneBackup) {
+  RestoreAlone();
+  ExpectNothingRepeats();
+  UseAndLose();
+  RestoreAlone();
+  ExpectNothingRepeats();
+}
+
+TEST_F(SuccessorTest, E1_WhoReadsFromTheBeginningIsToldOfTheEventsBeforeTheRestore) {
+  RestoreAlone();
+  const Result<EmittedEvent> event = Subscription(*services_.at('a'), "", {}).Next().get();
+  ASSERT_FALSE(event);
+  EXPECT_EQ(event.error().reason(), ErrorReason::kFellBehind);
+}
+
+TEST(NumberingTest, N3_AClockThatIsBehindStillRisesFromRestoreToRestore) {
+  using paxos::detail::FirstNumberAt;
+  const TimeOfDay now{std::chrono::sys_days{std::chrono::year{2030} / 1 / 1}};
+  const std::uint64_t ahead = FirstNumberAt(now + std::chrono::years{20}, 0);
+  const std::uint64_t first = FirstNumberAt(now, ahead);
+  EXPECT_GT(first, ahead);
+  EXPECT_EQ(FirstNumberAt(now + std::chrono::seconds{1}, ahead), first + 1'000'000);
+  EXPECT_EQ(FirstNumberAt(now + std::chrono::seconds{1}, first), first + 1'000'000);
+  EXPECT_GT(FirstNumberAt(TimeOfDay::min(), ahead), ahead);
+  EXPECT_LT(FirstNumberAt(TimeOfDay::max(), ahead), std::uint64_t{1} << 53);
 }
 
 TEST_F(StrangersTest, M1_AChangeThatIsUnderWayIsNotAskedOfTheNewCluster) {
@@ -178,10 +292,10 @@ TEST_F(StrangersTest, M1_AChangeThatIsUnderWayIsNotAskedOfTheNewCluster) {
   options_.client_listen = "";
   StartDesk('a');
   EXPECT_TRUE(Says(MessageOf(change.get()), "another cluster of the same name"));
-  EXPECT_EQ(client->AskForMembers().get()->members.size(), 1U);
+  EXPECT_EQ(services_.at('a')->AskForMembers().get()->members.size(), 1U);
 }
 
-TEST_F(StrangersTest, M2_ReadsLeaveTheReplicaOfADeletedCluster) {
+TEST_F(StrangersTest, M2_AClientOfAReadReplicaCallsNoNewCluster) {
   Found("a");
   AwaitInstance('a');
   services_['d'] = *Service::Join(
@@ -193,10 +307,10 @@ TEST_F(StrangersTest, M2_ReadsLeaveTheReplicaOfADeletedCluster) {
   Destroy('a');
   Found("b");
   AwaitInstance('b');
-  static_cast<void>(client->Call("add").get());  // it ends the old session
-  ASSERT_TRUE(client->Call("add").get());
-  EXPECT_EQ(client->AskForStatus().get()->health.name, "b");
-  EXPECT_EQ(client->AskLocal("sum").get()->answer, "1");
+  EXPECT_TRUE(IsRefused(client->Call("add").get()));
+  services_.erase('d');
+  EXPECT_TRUE(IsRefused(client->AskLocal("sum").get()));
+  EXPECT_EQ(*services_.at('b')->Ask("sum").get(), "0");
 }
 
 // The call "session" tells the caller's. Its number depends on how often the leader has corrected
