@@ -12,13 +12,9 @@ void SafeSessions::OnCommand(CommandIndex /*index*/, const GlobalLog::Numbered& 
   if (opened != nullptr) ttls_[opened->session] = opened->ttl;
 }
 
-void SafeSessions::OnChange(const lockservice::Event& event) {
-  if (event.change == lockservice::Change::kBroken) broken_.insert(event.session);
-}
-
 void SafeSessions::OnState(ClientId client, const lockservice::StateChange& change) {
   const bool was_kept = change.from != SessionState::kSafe || change.to == SessionState::kClosed;
-  if (was_kept || broken_.contains(change.session) || !world_->IsSteady()) return;
+  if (was_kept || is_revoked_(change.session) || !world_->IsSteady()) return;
   const auto ttl = ttls_.at(change.session);
   PAXOS_CHECK("S15", ttl < ttl_min_, client.value(), change, ttl, ttl_min_);
 }

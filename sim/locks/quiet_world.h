@@ -3,8 +3,9 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <map>
-#include <set>
+#include <utility>
 
 #include "sim/locks/spectator.h"
 #include "sim/world/quiet_world.h"
@@ -13,15 +14,16 @@ namespace paxos::sim {
 
 class SafeSessions final : public LockSpectator {
  public:
-  // `answer_time`: about what an answer takes, from a client and back.
-  explicit SafeSessions(Duration answer_time) : ttl_min_(kAnswersPerTtl * answer_time) {}
+  // `answer_time`: about what an answer takes, from a client and back. `is_revoked`: whether
+  // the specification has stopped a session's renewals (S19), as it may also for an idle one.
+  SafeSessions(Duration answer_time, std::function<bool(SessionId)> is_revoked)
+      : ttl_min_(kAnswersPerTtl * answer_time), is_revoked_(std::move(is_revoked)) {}
 
   // Before the run begins. Must outlive it.
   void Attach(const QuietWorld& world) { world_ = &world; }
 
   void OnCommand(CommandIndex index, const GlobalLog::Numbered& command,
                  const SessionSpec::Outcome& outcome) override;
-  void OnChange(const lockservice::Event& event) override;
   void OnState(ClientId client, const lockservice::StateChange& change) override;
 
  private:
@@ -30,9 +32,9 @@ class SafeSessions final : public LockSpectator {
   static constexpr int kAnswersPerTtl = 40;
 
   Duration ttl_min_;
+  std::function<bool(SessionId)> is_revoked_;
   const QuietWorld* world_ = nullptr;
   std::map<SessionId, std::chrono::milliseconds> ttls_;
-  std::set<SessionId> broken_;  // S19
 };
 
 }  // namespace paxos::sim

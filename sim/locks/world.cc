@@ -47,7 +47,8 @@ Duration AnswerTime(const Swarm& swarm, const LockSwarm& world) {
 LockWorld::LockWorld(const Swarm& swarm, LockSwarm options)
     : options_(std::move(options)),
       judge_(JudgeOptionsOf(swarm, options_)),
-      safe_(AnswerTime(swarm, options_)),
+      safe_(AnswerTime(swarm, options_),
+            [this](SessionId session) { return judge_.spec().locks().IsRevoked(session); }),
       store_(judge_) {
   judge_.AddSpectator(safe_);
   judge_.AddSpectator(marks_);

@@ -43,9 +43,9 @@ class QuietWorldTest : public testing::Test {
   }
   // Of a session that is no longer sure to live, where an answer takes so long.
   [[nodiscard]] std::string TagOfJeopardy(Duration when, Duration answer_time) const {
-    return TagAt(when, [answer_time](const QuietWorld& world) {
+    return TagAt(when, [this, answer_time](const QuietWorld& world) {
       using lockservice::SessionState;
-      SafeSessions sessions(answer_time);
+      SafeSessions sessions(answer_time, [this](SessionId id) { return id == revoked_; });
       sessions.Attach(world);
       sessions.OnCommand({}, {}, {SessionOpened{kSession, kTtl}, {}});
       sessions.OnState(ClientId{1}, {kSession, SessionState::kSafe, SessionState::kJeopardy});
@@ -53,6 +53,7 @@ class QuietWorldTest : public testing::Test {
   }
 
   Swarm swarm_;
+  SessionId revoked_;
 };
 
 TEST_F(QuietWorldTest, ALeaderStaysFromTheEndOfElectionsToTheHealing) {
@@ -74,6 +75,13 @@ TEST_F(QuietWorldTest, ASessionStaysSafeIfAnswersTakeASmallPartOfItsTtl) {
   EXPECT_EQ(TagOfJeopardy(seconds{50}, milliseconds{5}), "S15");
   EXPECT_EQ(TagOfJeopardy(seconds{50}, milliseconds{50}), "");
   EXPECT_EQ(TagOfJeopardy(seconds{5}, milliseconds{5}), "");
+}
+
+TEST_F(QuietWorldTest, OnlyARevokedSessionNeedNotStaySafe) {
+  revoked_ = kSession;
+  EXPECT_EQ(TagOfJeopardy(seconds{50}, milliseconds{5}), "");
+  revoked_ = kSession.next();
+  EXPECT_EQ(TagOfJeopardy(seconds{50}, milliseconds{5}), "S15");
 }
 
 TEST_F(QuietWorldTest, ATenthOfTheSeedsIsQuiet) {
