@@ -48,7 +48,7 @@ Status AnchorFile::Create(FileSystem& files, const std::string& path, const Anch
   if (!file) return file.error();
   // Both places exist from now on, so that later writes change no metadata.
   if (Status s = (*file)->WriteAt(0, std::string(2 * kPlaceBytes, '\0')); !s.ok()) return s;
-  return AnchorFile(*std::move(file), Anchor{}).Remember(first);
+  return AnchorFile(*std::move(file), Anchor{}, 0).Remember(first);
 }
 
 Result<Anchor> detail::ReadAnchor(const std::string& path) {
@@ -66,11 +66,23 @@ Result<std::unique_ptr<AnchorFile>> AnchorFile::Open(FileSystem& files, const st
   return std::unique_ptr<AnchorFile>(new AnchorFile(*std::move(file), *newest));
 }
 
-Status AnchorFile::Remember(Anchor anchor) {
-  anchor.writing = newest_.writing + 1;
+Status AnchorFile::Note(Anchor anchor) {
+  // The newest place may be a note of a killed process, and the other one the only synced place.
+  if (Status synced = synced_ ? Status::Ok() : Sync(); !synced.ok()) return synced;
+  anchor.writing = synced_.value_or(0) + 1;
   Status status = file_->WriteAt(OffsetOf(anchor.writing), ToPlace(anchor));
-  if (status.ok()) status = file_->Sync();
   if (status.ok()) newest_ = anchor;
+  return status;
+}
+
+Status AnchorFile::Remember(const Anchor& anchor) {
+  const Status noted = Note(anchor);
+  return noted.ok() ? Sync() : noted;
+}
+
+Status AnchorFile::Sync() {
+  Status status = file_->Sync();
+  if (status.ok()) synced_ = newest_.writing;
   return status;
 }
 
@@ -94,7 +106,9 @@ Status CheckAgainstAnchor(const Anchor& anchor, const LogSummary& summary, Seal 
   if (summary.persisted < anchor.persisted) {
     return {ErrorCode::kDamaged, "lost acknowledged data: the log ends at batch " +
                                      ShortText(summary.persisted) + ", the anchor remembers " +
-                                     ShortText(anchor.persisted)};
+                                     ShortText(anchor.persisted) +
+                                     ". If no other server votes, salvage the directory, accept "
+                                     "the loss, and restore the salvaged file"};
   }
   if (summary.promised < anchor.promised) {
     return {ErrorCode::kDamaged, "lost a promise: the log has " + ShortText(summary.promised) +

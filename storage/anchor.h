@@ -2,9 +2,13 @@
 // A log that ends earlier has lost data that was acknowledged; without the anchor that would look
 // like a write that power loss cut short.
 //
-// The file `anchor` has two places of 4096 bytes, written in turn, so that a write that is cut
-// short leaves the one before. Each holds the length of what follows (u16, little endian), a sealed
-// Anchor (seal.h, its name is "anchor") and zeros.
+// A sole voter has no peer that could tell it of a later loss. So it also *notes* the log's end
+// after each sync, without a sync of the note. A note outlasts the process, and maybe not a loss of
+// power.
+//
+// The file `anchor` has two places of 4096 bytes. A write never goes to the place that was synced
+// last, so one that is cut short leaves that place. Each holds the length of what follows (u16,
+// little endian), a sealed Anchor (seal.h, its name is "anchor") and zeros.
 #pragma once
 
 #include <memory>
@@ -41,19 +45,25 @@ class AnchorFile {
 
   const Anchor& newest() const { return newest_; }
 
-  // Replaces the older of the two and syncs. Sets `writing` itself.
-  Status Remember(Anchor anchor);
+  // Replaces the last note, or else the older of the two places. Sets `writing` itself.
+  Status Note(Anchor anchor);
+  // Notes and syncs.
+  Status Remember(const Anchor& anchor);
 
   // [H1] Whether a start would not find the newest at `path`, and what to do then.
   [[nodiscard]] bool IsLostAt(const std::string& path) const;
   Status WriteAnew(FileSystem& files, const std::string& path);
 
  private:
-  AnchorFile(std::unique_ptr<File> file, const Anchor& newest)
-      : file_(std::move(file)), newest_(newest) {}
+  AnchorFile(std::unique_ptr<File> file, const Anchor& newest,
+             std::optional<std::uint64_t> synced = std::nullopt)
+      : file_(std::move(file)), newest_(newest), synced_(synced) {}
+
+  Status Sync();
 
   std::unique_ptr<File> file_;
   Anchor newest_;
+  std::optional<std::uint64_t> synced_;  // the last `writing` that is known to be synced
 };
 
 // [N1] kDamaged unless a log with this summary, whose seal is `meta`, has come as far as `anchor`.

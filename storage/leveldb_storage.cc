@@ -9,6 +9,7 @@
 
 #include "paxos/check.h"
 #include "paxos/levels.h"
+#include "paxos/node.h"
 #include "storage/adoption.h"
 #include "storage/files/replace_file.h"
 #include "storage/journal/attachment.h"
@@ -81,6 +82,15 @@ DurableState ToDurableState(const LogSummary& summary, const SnapshotNaming& nam
   return state;
 }
 
+// In any slot that is not known to be chosen, so also during a change from or to a sole voter.
+bool VotesAlone(const Replica& replica) {
+  const auto is_self = [&](const Membership& voters) {
+    return voters.voters().size() == 1 && voters.Lists(replica.options().self);
+  };
+  const Configurations& members = replica.configurations();
+  return is_self(members.voters()) || is_self(members.newest_voters());
+}
+
 }  // namespace
 
 Status detail::CreateMark(FileSystem& files, const std::string& path) {
@@ -142,8 +152,8 @@ LevelDbStorage::~LevelDbStorage() {
 Status LevelDbStorage::AttachTo(detail::Journal& journal, std::uint64_t share) {
   attachment_ = std::make_unique<detail::Attachment>(
       journal, detail::ShareId{share},
-      detail::Attachment::Owner{*parts_.log, persister_, announcer_, on_sync_}, recovered_.value(),
-      PartBytes(options_));
+      detail::Attachment::Owner{*parts_.log, persister_, announcer_, on_sync_, last_to_note_},
+      recovered_.value(), PartBytes(options_));
   if (Status begun = attachment_->Begin(parts_.identity.cluster, parts_.identity.node); !begun.ok())
     return begun;
   const std::lock_guard lock(format_mutex_);
@@ -167,7 +177,12 @@ detail::PutFile LevelDbStorage::journaled_files() {
   return std::bind_front(&detail::Attachment::PutFile, attachment_.get());
 }
 
-void LevelDbStorage::Start(StorageEvents& events) {
+void LevelDbStorage::Start(Node& node) {
+  Start(node, [&node] { return VotesAlone(node.replica()); });
+}
+
+void LevelDbStorage::Start(StorageEvents& events, std::function<bool()> votes_alone) {
+  votes_alone_ = std::move(votes_alone);
   announcer_.Listen(events);
   TellOfLostSlots(parts_.was_mended);
   KeepFile("members");
@@ -209,6 +224,7 @@ void LevelDbStorage::HandOver(NumberedBatch batch) {
   PAXOS_CHECK("STORAGE", announcer_.listening());
   PAXOS_CHECK("D1", batch.seq == handed_over_.next(), batch.seq, handed_over_);
   handed_over_ = batch.seq;
+  if (votes_alone_ && votes_alone_()) last_to_note_ = batch.seq;
   if (!attachment_) return persister_.Add(std::move(batch));
   const bool needs_mark = FormatFor(std::span(&batch, 1)) > 1;  // [U1] which only WriteGroup sets
   attachment_->Add(std::move(batch), needs_mark);
@@ -469,7 +485,9 @@ Status LevelDbStorage::Commit(const std::vector<NumberedBatch>& group) {
     const Status first = Commit({group.begin(), middle});
     return first.ok() ? Commit({middle, group.end()}) : first;
   }
-  const Status status = WriteGroup(group, bytes);
+  Status status = WriteGroup(group, bytes);
+  if (status.ok() && group.front().seq <= last_to_note_.load())  // [N1] before anybody is answered
+    status = parts_.anchor->Note(parts_.EndOfLog()).Annotate("write the anchor");
   if (!status.ok()) return space_.Explain(status.Annotate(NameOfGroup(group)));
   if (attachment_) attachment_->OnFlushed(group.back().seq);
   announcer_.Durable(group.back().seq);
@@ -523,15 +541,17 @@ Status LevelDbStorage::Tidy() {
   return remembered.ok() ? space_.Explain(space_.CheckWriting()) : remembered;
 }
 
-Status LevelDbStorage::Parts::RememberInAnchor() const {
+Anchor LevelDbStorage::Parts::EndOfLog() const {
   const LogSummary& summary = log->summary();
-  return anchor
-      ->Remember({.cluster = identity.cluster,
-                  .node = identity.node,
-                  .promised = summary.promised,
-                  .persisted = summary.persisted,
-                  .meta = log->seal()})
-      .Annotate("write the anchor");
+  return {.cluster = identity.cluster,
+          .node = identity.node,
+          .promised = summary.promised,
+          .persisted = summary.persisted,
+          .meta = log->seal()};
+}
+
+Status LevelDbStorage::Parts::RememberInAnchor() const {
+  return anchor->Remember(EndOfLog()).Annotate("write the anchor");
 }
 
 }  // namespace paxos::storage

@@ -27,6 +27,10 @@
 #include "storage/storage_options.h"
 #include "storage/worker.h"
 
+namespace paxos {
+class Node;
+}  // namespace paxos
+
 namespace paxos::storage {
 
 namespace detail {
@@ -62,6 +66,7 @@ class LevelDbStorage final : public Storage {
     bool is_in_doubt = false;
     bool was_interrupted = false;  // the file `running` was there, and the node has not recovered
 
+    [[nodiscard]] Anchor EndOfLog() const;
     Status RememberInAnchor() const;
   };
 
@@ -70,7 +75,11 @@ class LevelDbStorage final : public Storage {
 
   // Who hears what became of batches, on the owner's thread. Before the first Write; `events` must
   // outlive the storage, or at least every function that was posted.
-  void Start(StorageEvents& events);
+  // [N1] `votes_alone` is asked at each Write. If it says yes, the batch is noted in the anchor
+  // before it is reported, so a start after a crash of the process refuses a log that lacks it.
+  void Start(StorageEvents& events, std::function<bool()> votes_alone = nullptr);
+  // The node hears of its batches, and its members tell whether it votes alone.
+  void Start(Node& node);
 
   // Lets the owner's own thread write and sync while the disk is fast, which saves two switches of
   // threads for each batch. The storage must not be destroyed while a lent function runs.
@@ -154,9 +163,11 @@ class LevelDbStorage final : public Storage {
   const DiskSpace space_;
   std::optional<DurableState> recovered_;
   PersistSeq handed_over_;
-  std::uint64_t space_checked_at_ = 0;  // bytes written
-  std::mutex format_mutex_;             // for the file `identity`, and the next two
-  std::uint32_t format_;                // that the directory was marked as
+  std::function<bool()> votes_alone_;       // may be null
+  std::atomic<PersistSeq> last_to_note_{};  // the last batch for which it has said yes
+  std::uint64_t space_checked_at_ = 0;      // bytes written
+  std::mutex format_mutex_;                 // for the file `identity`, and the next two
+  std::uint32_t format_;                    // that the directory was marked as
   Duration read_lease_;
   std::function<void(Duration)> on_sync_;
   std::mutex ending_mutex_;                        // for the next two

@@ -161,8 +161,9 @@ Status Shell::CheckCanRecover() const {
   if (!has_missed || !*has_missed) return has_missed ? Status::Ok() : has_missed.error();
   return {ErrorCode::kDamaged,
           "data directory " + options_.directory +
-              ": the host's journal has lost votes, and no other server votes. Restore a backup, "
-              "or delete the file `doubt` there to go on without the calls in those votes"};
+              ": the host's journal has lost records that may hold its votes, and no other server "
+              "votes. Restore a backup, or salvage the directory and accept the loss. Or delete "
+              "the file `doubt` there to go on without the calls in those records"};
 }
 
 void Shell::FollowLoop() {

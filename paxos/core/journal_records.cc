@@ -8,6 +8,7 @@ namespace paxos::storage::detail {
 namespace {
 
 constexpr const char* kHeadFile = "journal-head";
+constexpr const char* kDoubtFile = "doubt";
 
 std::optional<LogHead> TakeHead(std::map<std::string, std::string>& files) {
   const auto file = files.extract(kHeadFile);
@@ -17,6 +18,8 @@ std::optional<LogHead> TakeHead(std::map<std::string, std::string>& files) {
 }
 
 }  // namespace
+
+bool HasMissedVotes(const JournalShare& share) { return share.files.contains(kDoubtFile); }
 
 void JournalWriter::Attach(ShareId id, const JournalShare& empty) {
   next_.shares[id] = held_.shares[id] = empty;
@@ -70,7 +73,7 @@ JournalRecord JournalWriter::TakeRecord(Scope scope) {
 void JournalReader::Take(JournalRecord record) {
   if (record.number <= content_.last_number) return OnUnknownLoss();
   const std::uint64_t lost = record.number - std::exchange(content_.last_number, record.number) - 1;
-  if (lost > 1) OnUnknownLoss();
+  if (lost > 1) OnLossOfSyncedRecords();
   for (const ShareId id : record.forgotten) content_.shares.erase(id);
   for (auto& [id, more] : record.shares) {
     JournalShare& share = content_.shares[id];
@@ -78,6 +81,7 @@ void JournalReader::Take(JournalRecord record) {
     share.node = more.node;
     share.last = more.last;
     share.is_in_doubt = more.is_in_doubt;  // `last` shows any loss up to here
+    if (!share.is_in_doubt) share.files.erase(kDoubtFile);
     share.head = TakeHead(more.files);
     std::ranges::move(more.batches, std::back_inserter(share.batches));
     for (auto& [name, bytes] : more.files) share.files[name] = std::move(bytes);
@@ -86,6 +90,15 @@ void JournalReader::Take(JournalRecord record) {
 
 void JournalReader::OnUnknownLoss() {
   for (auto& [id, share] : content_.shares) share.is_in_doubt = true;
+}
+
+void JournalReader::OnLossOfSyncedRecords() {
+  OnUnknownLoss();
+  for (auto& [id, share] : content_.shares) share.files[kDoubtFile] = kMissedVotes;
+}
+
+void JournalReader::CheckReaches(std::uint64_t noted) {
+  if (content_.last_number < noted) OnLossOfSyncedRecords();
 }
 
 Result<JournalContent> JournalReader::Finish(std::uint64_t anchored) {

@@ -11,6 +11,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "paxos/codec/archive.h"
@@ -21,6 +22,11 @@ namespace paxos::storage::detail {
 
 // Drawn whenever a group attaches. Its directory names it meanwhile.
 using ShareId = StrongId<struct ShareTag>;
+
+// [N2] What the file `doubt` says if records were lost that had been synced, and so may have been
+// answered for. A share has that file among its own until it is replayed.
+inline constexpr std::string_view kMissedVotes =
+    "The host's journal has lost votes of this server.\n";
 
 struct JournaledBatch {
   PersistSeq seq{};
@@ -42,6 +48,7 @@ struct JournalShare {
   std::optional<LogHead> head{};
   friend PAXOS_SERIALIZE(JournalShare, cluster, node, last, is_in_doubt, batches, files);
 };
+[[nodiscard]] bool HasMissedVotes(const JournalShare& share);
 using JournalShares = std::map<ShareId, JournalShare>;
 
 struct JournalRecord {
@@ -94,10 +101,14 @@ class JournalReader {
   void Take(JournalRecord record);
   // [N2] Records are lost here, and nothing says whose they were.
   void OnUnknownLoss();
+  // [N1] After the last record: `noted` was synced, so any group may have missed votes without it.
+  void CheckReaches(std::uint64_t noted);
   // [N1] kDamaged if the records end before `anchored`, which is known to have been written.
   Result<JournalContent> Finish(std::uint64_t anchored);
 
  private:
+  void OnLossOfSyncedRecords();
+
   JournalContent content_;
 };
 

@@ -23,7 +23,7 @@ Attachment::Attachment(Journal& journal, ShareId id, Owner owner, const DurableS
           std::clamp(part_bytes / 4 * 3, 3 * kJournaledBytesMax / 2, 8 * kJournaledBytesMax)),
       unflushed_({.batch_bytes_max = kJournaledBytesMax,
                   .flush_bytes = flush_bytes_,
-                  .to_journal = std::bind_front(&Journal::Add, &journal, id),
+                  .to_journal = std::bind_front(&Attachment::ToJournal, this),
                   .to_database = std::bind_front(&Persister::AddAll, &owner.persister)},
                  flushed) {}
 
@@ -35,6 +35,11 @@ Status Attachment::Begin(ClusterId cluster, NodeId node) {
 void Attachment::Add(NumberedBatch batch, bool must_skip) {
   const MutexLock lock(mutex_);
   unflushed_.Add(std::move(batch), must_skip);
+}
+
+void Attachment::ToJournal(JournaledBatch batch) {
+  if (batch.seq <= owner_.last_to_note.load()) return journal_.AddAndNote(id_, std::move(batch));
+  journal_.Add(id_, std::move(batch));
 }
 
 void Attachment::OnFlushed(PersistSeq seq) {

@@ -2,6 +2,7 @@
 // and the persister's.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <vector>
 
@@ -20,6 +21,7 @@ class Attachment final : private JournalEvents {
     Persister& persister;
     Announcer& announcer;
     const std::function<void(Duration)>& on_sync;
+    const std::atomic<PersistSeq>& last_to_note;  // a sole voter's last batch
   };
 
   // `part_bytes`: so much the persister writes with one sync.
@@ -44,6 +46,7 @@ class Attachment final : private JournalEvents {
   void End(const std::function<Status(const JournalShare&)>& unmark);
 
  private:
+  void ToJournal(JournaledBatch batch);
   void OnJournaled(PersistSeq seq, Duration sync_time) override;
   void OnGenerationEnding() override;
   void OnIdle() override;

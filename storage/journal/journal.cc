@@ -62,6 +62,15 @@ void Journal::Add(ShareId id, JournaledBatch batch) {
   Change([&](JournalWriter& writer) { writer.Add(id, std::move(batch)); });
 }
 
+// The thread that writes sees the batch and the wish together.
+void Journal::AddAndNote(ShareId id, JournaledBatch batch) {
+  MutexLock lock(mutex_);
+  writer_.Add(id, std::move(batch));
+  must_note_ = true;
+  lock.unlock();
+  Change([](JournalWriter& /*writer*/) {});
+}
+
 void Journal::PutFile(ShareId id, const std::string& name, std::string bytes) {
   Change([&](JournalWriter& writer) { writer.PutFile(id, name, std::move(bytes)); });
 }
@@ -128,6 +137,7 @@ Status Journal::Write(JournalWriter::Scope scope) {
   if (begins || writer_.has_news())
     next_anchor_ = std::min(next_anchor_, began + options_.anchor_interval);
   const JournalRecord record = writer_.TakeRecord(scope);
+  const bool must_note = std::exchange(must_note_, false) && !begins;  // that is anchored anyway
   lock.unlock();
   if (begins) {
     next_generation_ = began + options_.generation_time;
@@ -135,6 +145,7 @@ Status Journal::Write(JournalWriter::Scope scope) {
     warned_ = space_checked_at_ = 0;
   }
   Status written = begins ? folder_.BeginGeneration(record) : folder_.Append(record);
+  if (written.ok() && must_note) written = folder_.Note(record.number);
   if (!written.ok()) return written;
   Announce(record, Clock::now() - began);
   lock.lock();

@@ -63,6 +63,8 @@ class Journal {
   void PutFile(ShareId id, const std::string& name, std::string bytes);
   void OnFlushed(ShareId id, PersistSeq seq);
   void Forget(ShareId id);
+  // [N1] For a sole voter: the batch's record is noted in the anchor before it is reported.
+  void AddAndNote(ShareId id, JournaledBatch batch);
 
   [[nodiscard]] JournalShares SharesOf(ClusterId cluster) const;
   [[nodiscard]] Status failure() const;
@@ -94,6 +96,7 @@ class Journal {
   JournalWriter writer_ PAXOS_GUARDED_BY(mutex_);
   std::uint64_t durable_ PAXOS_GUARDED_BY(mutex_) = 0;  // a record's number
   bool is_woken_ PAXOS_GUARDED_BY(mutex_) = false;
+  bool must_note_ PAXOS_GUARDED_BY(mutex_) = false;  // the next record
   Status failure_ PAXOS_GUARDED_BY(mutex_);
 
   paxos::detail::Mutex groups_mutex_;  // held during events, so taken before a group's own

@@ -37,6 +37,13 @@ std::uint64_t AnchoredAmong(const std::set<std::uint64_t>& generations, const An
   return *std::prev(generations.upper_bound(anchor.persisted.value()));
 }
 
+std::uint64_t NotedIn(const Anchor& anchor) { return anchor.persisted.value() + anchor.meta; }
+
+Anchor AnchorAt(std::uint64_t anchored, std::uint64_t noted = 0) {
+  return {.persisted = PersistSeq{anchored},
+          .meta = static_cast<Seal>(noted > anchored ? noted - anchored : 0)};
+}
+
 // Each write is one put: a byte, the key and the value.
 Status TakeJournalWrite(std::string_view put, JournalReader& reader) {
   put.remove_prefix(std::min<std::size_t>(1, put.size()));
@@ -76,6 +83,7 @@ Result<JournalContent> ReadAnchoredGeneration(const std::string& folder) {
   JournalReader reader(first);
   if (Status read = ReadGeneration(folder + "/" + std::to_string(first), reader); !read.ok())
     return read;
+  reader.CheckReaches(NotedIn(*anchor));
   return reader.Finish(anchor->persisted.value());
 }
 
@@ -106,7 +114,7 @@ Status JournalFolder::BeginGeneration(const JournalRecord& first) {
   db_.reset(db);
   if (status.ok()) status = Append(first);
   first_bytes_ = bytes_;
-  if (status.ok()) status = ReplaceAnchor(first.number);
+  if (status.ok()) status = ReplaceAnchor(AnchorAt(first.number));
   if (!status.ok()) RemoveIfUnanchored(first.number);
   return status;
 }
@@ -132,12 +140,16 @@ Status JournalFolder::Append(const JournalRecord& record) {
 }
 
 Status JournalFolder::MoveAnchor(std::uint64_t number) {
-  return anchor_->Remember({.persisted = PersistSeq{number}});
+  return anchor_->Remember(AnchorAt(number, NotedIn(anchor_->newest())));
+}
+
+Status JournalFolder::Note(std::uint64_t number) {
+  return anchor_->Note(AnchorAt(anchor_->newest().persisted.value(), number));
 }
 
 Status JournalFolder::Remove() {
   db_.reset();
-  Status status = ReplaceAnchor(0);
+  Status status = ReplaceAnchor({});
   if (status.ok()) status = files_.Remove(path_ + "/anchor");
   if (status.ok()) ::rmdir(path_.c_str());
   return status;
@@ -148,17 +160,17 @@ Status JournalFolder::OpenAnchor() {
   if (Status made = ProvideFolder(path_, files_); !made.ok()) return made;
   const Result<Anchor> found = ReadAnchor(path_ + "/anchor");
   if (!found && found.error().code() != ErrorCode::kNotFound) return found.error();
-  return ReplaceAnchor(found ? found->persisted.value() : 0);
+  return ReplaceAnchor(found.value_or(Anchor{}));
 }
 
 // A new file with the number in both places, so that damage cannot lead back to an old generation.
-Status JournalFolder::ReplaceAnchor(std::uint64_t number) {
+Status JournalFolder::ReplaceAnchor(const Anchor& anchor) {
   const std::string draft = path_ + "/anchor.new";
-  Status status = AnchorFile::Create(files_, draft, {.persisted = PersistSeq{number}});
+  Status status = AnchorFile::Create(files_, draft, anchor);
   auto opened = status.ok() ? AnchorFile::Open(files_, draft) : status;
   if (!opened) return opened.error();
   anchor_ = *std::move(opened);
-  status = MoveAnchor(number);
+  status = anchor_->Remember(anchor);
   if (status.ok()) status = files_.Rename(draft, path_ + "/anchor");
   if (status.ok()) status = files_.SyncDirectory(path_);
   return status.ok() ? RemoveOtherGenerations() : status;

@@ -3,6 +3,10 @@
 //   anchor    a record that is known to be durable (anchor.h); 0: the journal is empty
 //   NUMBER/   a generation that begins with that record: a LevelDB that never makes a table
 //
+// A journal has no meta record, so Anchor::meta counts the later records that are only *noted*. A
+// journal that ends before its anchored record is refused. One that lacks only noted records still
+// serves the groups that have peers.
+//
 // Only the generation with the anchored record counts. So a crash while the next one is begun
 // leaves the old one or the new one, whole.
 #pragma once
@@ -33,6 +37,8 @@ class JournalFolder {
   // Writes and syncs.
   Status Append(const JournalRecord& record);
   Status MoveAnchor(std::uint64_t number);
+  // The record is synced, and may be answered for. This does not sync.
+  Status Note(std::uint64_t number);
   // No group may need it. The folder stays if it is a link, or holds other files.
   Status Remove();
 
@@ -42,7 +48,7 @@ class JournalFolder {
  private:
   void RemoveIfUnanchored(std::uint64_t generation);
   Status OpenAnchor();
-  Status ReplaceAnchor(std::uint64_t number);
+  Status ReplaceAnchor(const Anchor& anchor);
   Status RemoveOtherGenerations();
 
   FileSystem& files_;

@@ -7,8 +7,6 @@
 namespace paxos::storage::detail {
 namespace {
 
-constexpr std::string_view kMissedVotes = "The host's journal has lost votes of this server.\n";
-
 // [N2] Before the log or the journal forgets the reason.
 Status PutInDoubt(LevelDbStorage::Parts& parts, std::string_view note) {
   parts.is_in_doubt = true;

@@ -16,8 +16,9 @@ Status RefusalWithoutJournal();
 // batches, as paxos/core/journal_gaps.h describes.
 Status ReplayShare(const StorageOptions& options, LevelDbStorage::Parts& parts);
 
-// [N2] Whether the directory is in doubt because a replay has missed batches that were durable, and
-// may lack their votes. A bad last record, by contrast, is mostly a write that was never reported.
+// [N2] Whether the directory is in doubt because a replay has missed records that were durable, and
+// may lack their votes. A bad last record that was not noted is mostly a write that was never
+// reported.
 Result<bool> HasMissedVotes(const std::string& directory);
 
 // The last step, once the database has all batches: writes the share's small files, and then the

@@ -6,10 +6,12 @@
 #include <fstream>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 
 #include "storage/contract/contract.h"
 #include "tests/storage/leveldb_disk.h"
+#include "tests/storage/power_loss.h"
 
 namespace paxos::storage::leveldb_storage_test {
 namespace {
@@ -314,6 +316,46 @@ TEST_F(LevelDbStorageTest, ATornAnchorLeavesTheOneBefore) {
     std::ofstream(path, std::ios::binary) << torn;
     EXPECT_EQ(open()->newest().persisted, PersistSeq{seq - 1});
     std::ofstream(path, std::ios::binary) << after;
+  }
+}
+
+TEST_F(LevelDbStorageTest, NotesNeverOverwriteTheLastSyncedAnchorEvenAfterAKill) {
+  const std::string path = temp_ / "an anchor";
+  RecordingFileSystem files(QuickFileSystem::Get());
+  ASSERT_TRUE(AnchorFile::Create(files, path, {.persisted = PersistSeq{1}}).ok());
+  files.TakeCalls();
+  PersistSeq seq{1};
+  for (int lives = 0; lives < 3; ++lives) {
+    const auto anchor = *AnchorFile::Open(files, path);
+    EXPECT_EQ(anchor->newest().persisted, seq);
+    for (int notes = 0; notes < 3; ++notes) ASSERT_TRUE(anchor->Note({.persisted = ++seq}).ok());
+    EXPECT_FALSE(anchor->IsLostAt(path));
+  }
+  std::set<std::uint64_t> unsynced_places;
+  for (const RecordedCall& call : files.TakeCalls()) {
+    if (call.call == Call::kSync) unsynced_places.clear();
+    if (!call.bytes.empty()) unsynced_places.insert(call.offset);
+    EXPECT_LE(unsynced_places.size(), 1U);
+  }
+  EXPECT_EQ(unsynced_places.size(), 1U);
+}
+
+TEST_F(LevelDbStorageTest, N1_OnlyASoleVoterNotesEachBatchAndThatCostsOneWrite) {
+  RecordingFileSystem files(QuickFileSystem::Get());
+  StorageOptions options = SmallFiles();
+  options.anchor_interval = std::chrono::hours{1};
+  const auto storage = *OpenNode(directory_, loop_.post(), files, options);
+  bool votes_alone = false;
+  storage->Start(events_, [&] { return votes_alone; });
+  for (std::uint64_t n = 1; n <= 8; ++n) {
+    votes_alone = n == 4 || n == 5;
+    files.TakeCalls();
+    storage->Write(AcceptSlots(n, n), PersistSeq{n});
+    WaitFor(PersistSeq{n});
+    if (n <= 2) continue;  // the first batch is anchored in any case
+    EXPECT_EQ(std::ranges::count(files.TakeCalls(), directory_ + "/anchor", &RecordedCall::path),
+              votes_alone ? 1 : 0);
+    EXPECT_EQ(detail::ReadAnchor(directory_ + "/anchor")->persisted.value() == n, votes_alone);
   }
 }
 

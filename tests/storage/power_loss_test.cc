@@ -72,7 +72,7 @@ class PowerLossTest : public testing::Test {
   void Live(const std::vector<std::size_t>& entry_bytes, const StorageOptions& options) {
     auto storage = OpenNode(directory_, loop_.post(), files_, options);
     ASSERT_TRUE(storage.has_value()) << storage.error().ToString();
-    (*storage)->Start(events_);
+    (*storage)->Start(events_, [this] { return votes_alone_; });
     for (std::size_t i = 0; i < entry_bytes.size(); ++i) {
       const std::uint64_t slot = 2 * batches_.size() + 1;
       batches_.push_back(AcceptSlots(slot, slot + 1, entry_bytes[i]));
@@ -170,10 +170,17 @@ class PowerLossTest : public testing::Test {
   std::map<Slot, std::string> states_;            // of the snapshots
   std::vector<Content> expected_;                 // after n batches
   PersistSeq furthest_;
+  bool votes_alone_ = false;
 };
 
 TEST_F(PowerLossTest, LosesNothingReportedInOneLogFile) {
   Live(30, 100, SmallFiles());
+  LosePowerEverywhere();
+}
+
+TEST_F(PowerLossTest, N1_TheNotesOfASoleVoterRefuseNoTornWrite) {
+  votes_alone_ = true;
+  for (int lives = 0; lives < 2; ++lives) Live(12, 100, SmallFiles());
   LosePowerEverywhere();
 }
 

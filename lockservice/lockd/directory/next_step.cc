@@ -224,6 +224,10 @@ class Adviser {
         " This moves it aside, and brings the server back as a new member:");
     for (const std::string& name : Suspects()) Replace(name);
     SayWhatItNeeds();
+    if (!diagnosis_.cluster || HasNoLeader()) {
+      Say("If it was the only voter, this saves what is left, and prints the next commands:");
+      Command("lockd salvage --dir " + directory() + " --out BACKUP --accept-loss");
+    }
     return ExitCode::kDamaged;
   }
 

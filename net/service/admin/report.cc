@@ -145,11 +145,13 @@ void OperatorReport::TellOfDoubt() {
   const bool is_alone =
       std::ranges::count(members.members, MemberRole::kReadReplica, &MemberInfo::role) + 1 ==
       std::ssize(members.members);
-  if (is_in_doubt) {
+  if (is_in_doubt && is_alone) {
+    // [N1] The anchor would have refused a record that it had noted.
+    log_(Severity::kInfo, "the log ended in an unfinished write, as after a loss of power");
+  } else if (is_in_doubt) {
     log_(Severity::kWarning,
-         std::string("the log ended in a bad record, after a loss of power or by damage. ") +
-             (is_alone ? "If it was damage, the last commands are lost: no other voter has a copy"
-                       : "This server does not vote until all others have answered it"));
+         "the log ended in a bad record, after a loss of power or by damage. This server does not "
+         "vote until all others have answered it");
   } else if (!is_alone) {
     log_(Severity::kInfo, "all other servers have answered, and this server votes again");
   }

@@ -1,7 +1,5 @@
 #include <gtest/gtest.h>
 
-#include <fstream>
-
 #include "quorate/admin.h"
 #include "storage/data_directory.h"
 #include "storage/witness.h"
@@ -26,13 +24,8 @@ class HostJournalTest : public HostTest {
     }
     Crash();
   }
-  using Files = std::map<fs::path, std::string>;
-  [[nodiscard]] Files ReadFiles() const {
-    Files files;
-    for (const auto& each : fs::recursive_directory_iterator(host_))
-      if (each.is_regular_file()) files[each.path()] = storage::spoiling::BytesOf(each.path());
-    return files;
-  }
+  using Files = storage::spoiling::Files;
+  [[nodiscard]] Files ReadFiles() const { return storage::spoiling::FilesIn(host_); }
   void Close() {
     groups_.clear();
     hosts_.clear();
@@ -42,11 +35,7 @@ class HostJournalTest : public HostTest {
     Files crashed;
     ASSERT_TRUE(Eventually([&] { return (crashed = ReadFiles()) == ReadFiles(); }));
     Close();
-    fs::remove_all(host_);
-    for (const auto& [path, bytes] : crashed) {
-      fs::create_directories(path.parent_path());
-      std::ofstream(path) << bytes;
-    }
+    storage::spoiling::PutBack(host_, crashed);
   }
   // Crashes with a bad record that has the group's vote for a call. `later` calls follow that one.
   void LoseAVoteOf(const std::string& group, int later) {
@@ -167,6 +156,29 @@ TEST_F(HostJournalTest, N2_ASoleVoterDoesNotGoOnWithoutAVoteThatItHasLost) {
     EXPECT_TRUE(Says(StartAndAdd("one"), "estore a backup"));
   EXPECT_NE(storage::ReadIdentity(one_)->journal_share, 0U);  // nothing was dropped
   EXPECT_TRUE(Says(MessageOf(SalvageTo("after", false)), "missing"));
+}
+
+// On a slow machine a later record or the group's database has the call, which is no silent loss.
+TEST_F(HostJournalTest, N1_ASoleVoterDoesNotGoOnWithoutTheJournalsLastRecord) {
+  const std::string call = "the call that is lost";
+  const auto has_it = std::make_shared<std::atomic<bool>>(false);
+  other_ = [has_it](std::string_view) {
+    *has_it = true;
+    return "done";
+  };
+  EXPECT_EQ(StartAndAdd("one"), "4");
+  ASSERT_TRUE(At('a', "one").Call(call).get());
+  Crash();
+  for (const auto& [path, bytes] : ReadFiles()) {
+    if (path.parent_path().parent_path() == journal_ && bytes.find(call) != std::string::npos)
+      storage::spoiling::FlipBit(path, bytes.find(call));
+  }
+  for (int starts = 0; starts < 2; ++starts) {
+    *has_it = false;
+    const std::string outcome = StartAndAdd("one");
+    EXPECT_TRUE(*has_it || Says(outcome, "estore a backup")) << outcome;
+    Close();
+  }
 }
 
 TEST_F(HostJournalTest, H1_AReplicaWhosePeersWereRemovedKeepsWhatSalvageCanSave) {

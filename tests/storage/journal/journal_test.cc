@@ -52,7 +52,8 @@ class JournalTest : public testing::Test {
     change(host_.emplace(root_, kGroups, loop_.post(), files_).options);
     host_->Attach();
     events_ = {};
-    for (std::size_t i = 0; i < kGroups; ++i) Group(i).Start(events_[i]);
+    for (std::size_t i = 0; i < kGroups; ++i)
+      Group(i).Start(events_[i], [this, i] { return i == 0 && is_first_alone_; });
   }
   void Kill() {
     breaking_.broken = "";
@@ -133,6 +134,7 @@ class JournalTest : public testing::Test {
   std::array<EventLog, kGroups> events_;
   std::array<std::vector<Batch>, kGroups> batches_;
   std::array<std::map<std::size_t, PersistSeq>, kGroups> reported_;  // after so many calls
+  bool is_first_alone_ = false;                                      // the only voter of its group
   std::optional<JournaledHost> host_;
 };
 
@@ -151,6 +153,7 @@ TEST_F(JournalTest, N2_AGroupRemembersAnUncleanStopAfterItsReplay) {
 TEST_F(JournalTest, D1_PowerIsLostAfterEachCallOfWritesRotationsAReplayAndAStop) {
   const std::size_t calls_of_init = files_.count();
   for (auto& reported : reported_) reported[0] = {};
+  is_first_alone_ = true;
   Start([](auto& options) { options.anchor_interval = {}; });
   for (int i = 0; i < 6; ++i) {
     Write(0, i == 1 ? 40'000 : 2000);
@@ -182,6 +185,7 @@ TEST_F(JournalTest, D1_PowerIsLostAfterEachCallOfWritesRotationsAReplayAndAStop)
         ASSERT_GE(std::stoull(outcome[i]),
                   std::prev(reported_[i].upper_bound(done))->second.value());
         ASSERT_TRUE(may_doubt || !outcome[i].ends_with('?'));
+        ASSERT_FALSE(*detail::HasMissedVotes(JournaledHost::GroupIn(temp_ / "copy", i)));
       }
     }
   }
@@ -226,6 +230,52 @@ TEST_F(JournalTest, N2_ABadLastRecordPutsEveryGroupInDoubtForGood) {
   Expect({"1?", "1?"});
   fs::remove_all(journal_);
   Expect({"1?", "1?"});
+}
+
+TEST_F(JournalTest, N1_NoDamageTakesAVoteFromASoleVoterUnnoticed) {
+  is_first_alone_ = true;
+  Start();
+  ASSERT_TRUE(Commit(1, 10) && Commit(0, 10) && Commit(0, 10));
+  Kill();
+  const std::string copy = temp_ / "copy";
+  const fs::path log = copy / fs::relative(LogFile(), root_);
+  const std::string bytes = spoiling::BytesOf(LogFile());
+  for (std::size_t at = bytes.find_last_not_of('\0'); at > 10; at -= 11) {
+    for (const std::string_view harm : {"flip", "zeros", "cut"}) {
+      fs::remove_all(copy);
+      fs::copy(root_, copy, fs::copy_options::recursive);
+      if (harm == "flip") spoiling::FlipBit(log, at);
+      if (harm == "zeros") spoiling::Overwrite(log, at, std::string(bytes.size() - at, '\0'));
+      if (harm == "cut") fs::resize_file(log, at);
+      const std::string outcome = Outcome(copy)[0];
+      EXPECT_TRUE(outcome.starts_with('2') || !std::isdigit(outcome[0]) ||
+                  *detail::HasMissedVotes(copy + "/0"))
+          << harm << " at " << at << ": " << outcome;
+    }
+  }
+}
+
+TEST_F(JournalTest, N2_ALostNotedRecordLeavesOtherGroupsInDoubtAndOutlastsItsGeneration) {
+  is_first_alone_ = true;
+  Start();
+  ASSERT_TRUE(Commit(1) && Commit(0) && Commit(0));
+  Kill();
+  SpoilLastVoteIn("2");
+  for (int starts = 0; starts < 2; ++starts)  // without the groups' directories
+    ASSERT_TRUE(
+        detail::Journal::Open({.folder = journal_}, *detail::ReadJournal(journal_), files_));
+  Expect({"1?", "1?"});
+  EXPECT_TRUE(*detail::HasMissedVotes(first_));
+}
+
+TEST_F(JournalTest, N2_TwoBadRecordsInARowAreNoTornWrite) {
+  Start();
+  ASSERT_TRUE(Commit(1) && Commit(0) && Commit(1) && Commit(1));
+  Kill();
+  SpoilLastVoteIn("1");
+  SpoilLastVoteIn("2");
+  EXPECT_EQ(Outcome(root_)[0], "0?");
+  EXPECT_TRUE(*detail::HasMissedVotes(first_));
 }
 
 TEST_F(JournalTest, H1_ABadRecordInTheMiddleHarmsOnlyItsGroup) {
