@@ -285,7 +285,7 @@ TEST_F(CtlKindsTest, WordsThatMakeNoSenseAreRefused) {
                                   "value set --max-age 1s a 1",
                                   "get --max-age soon a",
                                   "watch --from x",
-                                  "watch --from 99999",
+                                  "watch --from 9000000000000000",
                                   "watch --exact",
                                   "txn .",
                                   "guard --mode permits m 1 -- true"})

@@ -356,7 +356,7 @@ TEST_F(LockctlTest, CheckTellsHowATokenStands) {
   const Ended stale = Ctl({"check", "a", token});
   EXPECT_EQ(stale.out, "STALE\n");
   EXPECT_EQ(stale.exit_code, 1);
-  EXPECT_EQ(Ctl({"check", "a", "99999"}).out, "UNKNOWN\n");
+  EXPECT_EQ(Ctl({"check", "a", "9000000000000000"}).out, "UNKNOWN\n");
 }
 
 TEST_F(LockctlTest, ListsLocksAndQueues) {
