@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/core/first_index.h"
 #include "paxos/levels.h"
 #include "paxos/node.h"
 #include "storage/adoption.h"
@@ -49,7 +50,7 @@ std::uint32_t FormatAt(const Levels& levels) {
 std::uint32_t FormatFor(const Entry& entry) {
   if (const auto levels = RaiseOf(entry)) return FormatAt(*levels);
   if (paxos::detail::IsComparison(entry)) return kComparingFormat;
-  if (paxos::detail::IsKeep(entry)) return kTermsFormat;
+  if (paxos::detail::IsKeep(entry) || paxos::detail::FirstIndexIn(entry)) return kTermsFormat;
   const std::optional<Configuration> members = ConfigurationOf(entry);
   return members ? FormatAt({.core = paxos::detail::LevelFor(*members)}) : 1;
 }
