@@ -62,30 +62,37 @@ Status Restore(const ServiceOptions& options, const Founding& founding, const st
                std::unique_ptr<ServiceMachine> machine);
 
 struct SalvageOptions {
-  // Also takes a state that damage has cut short, or that of a server that was stopped for a wrong
-  // state. Try the other directories without it first.
+  // Goes on although a source that is damaged, or whose state may be wrong, may have had later
+  // calls. Of one source alone, it also takes the state for which its server was stopped.
   bool accepts_loss = false;
 };
 
-// Of several, use the one with the highest ballot, and then the highest BackupInfo::last_index.
-// Pass over one that ends before a slot that another knows to be chosen. If that leaves none, use
-// the one that ends last.
 struct SalvageInfo {
   BackupInfo backup{};
   Ballot ballot{};  // the highest in which the server has accepted or learned an entry
   Slot end{};       // the state's last slot
   Slot chosen{};    // how far the server knew the log to be chosen
-  std::vector<std::string> warnings{};  // what else may be missing or wrong
+  std::vector<std::string> warnings{};     // what else may be missing or wrong
+  std::string source{};                    // the directory or backup that was taken
+  std::vector<std::string> passed_over{};  // each other one, and why
 };
 
-// Makes a backup for Restore of the directory of one stopped server, when a majority is gone for
-// good. The directory is not changed. The server may have lagged, and its last calls may never have
-// been answered, so salvage each directory that is left, and print Describe of the result.
+// Writes the newest sound state of `sources` as a backup for Restore, when a majority is gone for
+// good. Give it all that is left: directories of stopped servers, backups, and files that it has
+// written elsewhere. They are not changed. Print Describe of the result. The state's last calls may
+// never have been answered. One that has differed or forked is taken only if it is given alone.
 //
 // It works around damage with the parts that are whole, and makes a machine for each try. The
 // database of a machine on disk is copied to TMPDIR. The file is whole and durable, or not there.
+// Of `options`, only `machine_level` and `tuning.sessions` are read.
 // kDamaged: no state is left, or it takes `accepts_loss`, as the message says. kConflict: `path`
-// exists. kNotFound: the directory has no state. The other errors are those of Examine.
+// exists, or the sources are of different clusters. kNotFound: a source is missing or has no state.
+// The other errors are those of Examine.
+Result<SalvageInfo> Salvage(const ServiceOptions& options, const std::vector<std::string>& sources,
+                            const std::string& path,
+                            const std::function<std::unique_ptr<ServiceMachine>()>& make_machine,
+                            const SalvageOptions& salvage = {});
+// Salvage with `options.directory` as the only source.
 Result<SalvageInfo> Salvage(const ServiceOptions& options, const std::string& path,
                             const std::function<std::unique_ptr<ServiceMachine>()>& make_machine,
                             const SalvageOptions& salvage = {});
@@ -138,9 +145,10 @@ struct Placement {
 // For AdminClient::Restore.
 struct Restoration {
   // A folder that AdminClient::BackUp has written, or that has a file GROUP.backup for each group.
-  // Or one such file.
+  // A replica that is left is taken in place of its group's backup if it is newer. Empty: there is
+  // no backup. Or one file, which is taken whatever else is left.
   std::string path{};
-  // Empty: those of the backup that are lost. A group that is named must be lost or deleted.
+  // Empty: all that are lost. A group that is named must be lost or deleted.
   std::vector<std::string> groups{};
   // As in Placement. A group goes to its old hosts, if all of them can take it.
   std::vector<std::string> hosts{};
@@ -153,7 +161,8 @@ struct Restoration {
   // Fences and command indexes go on from a million times this. 0: the time of day, in seconds
   // since 1970. It must be above that of each earlier restore of the group.
   std::uint64_t epoch = 0;
-  // Otherwise a group is refused with kConflict if a replica is left that may have later calls.
+  // Otherwise a group is refused if a replica or a backup that may have later calls cannot be
+  // read, is cut short by damage, or may have a wrong state.
   bool accepts_loss = false;
 };
 
@@ -231,8 +240,9 @@ class AdminClient {
   // All hosts must answer, since a silent one may have such a group. It refuses a name whose group
   // is lost. A group that a host refuses leaves nothing on the others.
   Result<Names> Create(const Names& groups, const Placement& placement = {});
-  // Founds lost groups anew under their names, with the states of their backups. What is left of
-  // the old ones is set aside, also on hosts that come back later. Their sessions end.
+  // Founds lost groups anew under their names, each with the newest sound state that its backup
+  // and its replicas have. The log says which. What is left of the old ones is set aside, also on
+  // hosts that come back later. Their sessions end.
   Result<Names> Restore(const Restoration& restoration);
   // Ends groups, whether they serve or are lost, and sets their replicas aside. The names can be
   // created again. Of twins, `instance` picks the one, as Survey::mismatches names it.

@@ -134,11 +134,11 @@ struct DoctorFlags {
 ExitCode Doctor(const DoctorFlags& flags);
 
 struct SalvageFlags {
-  std::string directory{};
+  std::vector<std::string> sources{};  // directories and backups
   std::string out{};
   bool accepts_loss = false;
 };
-// Writes the state in the directory of a stopped server as a backup.
+// Writes the newest sound state of the sources as a backup.
 ExitCode Salvage(const SalvageFlags& flags);
 
 struct TokenFlags {

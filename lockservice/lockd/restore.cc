@@ -12,6 +12,7 @@
 #include "lockservice/lockd/new_disk.h"
 #include "lockservice/program.h"
 #include "lockservice/saved_state.h"
+#include "net/service/admin/ancestor.h"
 #include "net/service/admin/stored_state.h"
 #include "paxos/session/table.h"
 
@@ -96,11 +97,13 @@ std::string FirstState(const ClusterFile& file, const SavedState& backup) {
 }
 
 Status MakeDirectory(const RestoreFlags& flags, const NewDisk& plan, const SavedState& backup) {
-  if (!plan.file.BeginsWithSnapshot())
-    return MakeNotedDisk(flags.cluster_file, plan, flags.directory);
-  const std::string state = FirstState(plan.file, backup);
-  const SnapshotInfo first = Describe(FirstSnapshot(plan.file, backup), state);
   return MakeNotedDisk(flags.cluster_file, plan, flags.directory, [&](const std::string& draft) {
+    Status noted = flags.backup.empty()
+                       ? Status::Ok()
+                       : paxos::service::detail::NoteAncestor(draft, backup.snapshot);
+    if (!noted.ok() || !plan.file.BeginsWithSnapshot()) return noted;
+    const std::string state = FirstState(plan.file, backup);
+    const SnapshotInfo first = Describe(FirstSnapshot(plan.file, backup), state);
     return paxos::service::detail::StoreFirstState(draft, plan.identity, first,
                                                    paxos::StateSource(state));
   });

@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/service/admin/ancestor.h"
 #include "net/service/admin/download.h"
 #include "net/service/admin/in_sessions.h"
-#include "net/service/admin/salvage.h"
+#include "net/service/admin/salvage_newest.h"
 #include "net/service/admin/scratch_copy.h"
 #include "net/service/admin/stored_state.h"
 #include "net/service/admin/verify.h"
@@ -192,6 +193,7 @@ Status detail::RestoreIn(const Origin& origin, const ServiceOptions& options,
   if (Status s = is_on_disk ? Status::Ok() : load({}, *setup); !s.ok()) return s;
   return detail::MakeDirectory(options.directory, *setup, [&](const std::string& draft) {
     if (Status s = is_on_disk ? load(draft, *setup) : Status::Ok(); !s.ok()) return s;
+    if (Status s = NoteAncestor(draft, backup->snapshot()); !s.ok()) return s;
     return detail::StoreFirstState(draft, {setup->cluster, setup->self.node}, first, state(),
                                    options.storage);
   });
@@ -201,34 +203,24 @@ Result<SalvageInfo> Salvage(const ServiceOptions& options, const std::string& pa
                             const std::function<std::unique_ptr<ServiceMachine>()>& make_machine,
                             const SalvageOptions& salvage) {
   if (Status given = detail::CheckGiven(options); !given.ok()) return given;
+  return Salvage(options, std::vector{options.directory}, path, make_machine, salvage);
+}
+
+Result<SalvageInfo> Salvage(const ServiceOptions& options, const std::vector<std::string>& sources,
+                            const std::string& path,
+                            const std::function<std::unique_ptr<ServiceMachine>()>& make_machine,
+                            const SalvageOptions& salvage) {
   if (path.empty()) return Status(ErrorCode::kInvalidArgument, "the backup needs a file name");
   if (!make_machine) return Status(ErrorCode::kInvalidArgument, "the state machine is null");
-  const std::string& directory = options.directory;
-  if (storage::ReadIdentity(directory) && !detail::IsDirectoryOfService(directory))
-    return Status(
-        ErrorCode::kForeign,
-        directory + " is no Service's directory. Salvage it with the program that wrote it");
-  const auto with_machine = [&](const detail::MachineUse& use) {
-    detail::History history(directory, detail::LogNothing);
-    return detail::InSessions(options, make_machine(),
-                              [&](SessionTable& table, WatchedMachine& inside) {
-                                const Status same = inside.Follow(history);  // [U2]
-                                return same.ok() ? use(table) : same;
-                              });
+  const auto open = [&](const std::string& directory) {
+    return detail::SourceOfService(directory, options, make_machine);
   };
-  const Result<Setup> setup = ReadSetup(directory);
-  return detail::SalvageInto(
-      path, {.directory = directory,
-             .genesis = setup ? std::optional(setup->genesis()) : std::nullopt,
-             .machine_level = detail::WithLevelOf(options, make_machine().get()).machine_level,
-             .with_machine = with_machine,
-             .options = salvage,
-             .loss_option = "SalvageOptions::accepts_loss"});
+  return detail::SalvageNewest(path, {sources, open, salvage, "SalvageOptions::accepts_loss"});
 }
 
 std::string Describe(const SalvageInfo& info) {
   std::string text = "The backup has the state after command " + ShortText(info.backup.last_index) +
-                     ".\n" + detail::DescribeRank(info);
+                     ".\n" + detail::DescribeChoice(info);
   for (const std::string& warning : info.warnings) text += "warning: " + warning + "\n";
   return text;
 }

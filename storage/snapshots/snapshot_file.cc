@@ -19,6 +19,7 @@ constexpr std::size_t kLongLengthBytes = 4;
 constexpr std::uint32_t kLongLengthFollows = 0xffff;
 constexpr std::size_t kBlockBytes = 64 * 1024;
 constexpr std::size_t kCrcBytes = 4;
+constexpr std::size_t kTrailerBytesMax = std::size_t{1} << 20;
 
 // One sync at the end would keep the disk busy for long, and the log waiting.
 constexpr std::uint64_t kBytesPerSync = 8 * 1024 * 1024;
@@ -54,6 +55,11 @@ std::size_t HeaderBytesOf(SnapshotInfo snapshot) {
   snapshot.bytes = std::numeric_limits<std::uint64_t>::max();
   snapshot.checksum = std::numeric_limits<std::uint32_t>::max();
   return (HeaderOf(snapshot).size() + kPageBytes - 1) / kPageBytes * kPageBytes;
+}
+
+std::uint64_t OffsetOfTrailer(const SnapshotInfo& snapshot) {
+  const std::uint64_t blocks = (snapshot.bytes + kBlockBytes - 1) / kBlockBytes;
+  return HeaderBytesOf(snapshot) + blocks * kCrcBytes + snapshot.bytes;
 }
 
 Result<SnapshotInfo> ReadHeader(FileReader& file) {
@@ -197,6 +203,19 @@ Result<std::string> SnapshotReader::Read(std::uint64_t offset, std::size_t bytes
     offset += wanted.size();
   }
   return state;
+}
+
+Result<std::string> SnapshotReader::ReadTrailer() {
+  const auto trailer = file_.ReadAt(OffsetOfTrailer(snapshot_), kTrailerBytesMax);
+  if (!trailer) return trailer.error();
+  return std::string(*trailer);
+}
+
+Status detail::AppendTrailer(const std::string& path, const SnapshotInfo& snapshot,
+                             std::string_view trailer) {
+  const auto file = FileSystem::Posix().OpenExisting(path);
+  const Status written = file ? (*file)->WriteAt(OffsetOfTrailer(snapshot), trailer) : file.error();
+  return written.ok() ? (*file)->Sync() : written;
 }
 
 Result<SnapshotReader> detail::OpenBackupFile(const std::string& path) {

@@ -12,6 +12,8 @@
 //
 // A SnapshotInfo with many members needs more room. The header then takes a multiple of 4096 bytes,
 // and a length of 65535 or more is written as ff ff and a u32.
+//
+// A backup may have a *trailer* after its last block, which no release needs to load the state.
 #pragma once
 
 #include <cstdint>
@@ -68,6 +70,8 @@ class SnapshotReader {
   [[nodiscard]] const SnapshotInfo& snapshot() const { return snapshot_; }
   // The state from byte `offset` on, at most `bytes_max`. kDamaged: a block is missing or wrong.
   Result<std::string> Read(std::uint64_t offset, std::size_t bytes_max);
+  // Empty if there is none. It is not checked.
+  Result<std::string> ReadTrailer();
 
  private:
   SnapshotReader(FileReader file, const SnapshotInfo& snapshot);
@@ -88,6 +92,9 @@ struct BackupFile {
 Result<BackupFile> ReadBackupFile(const std::string& path);
 // The same check, without keeping the state in memory.
 Result<SnapshotReader> OpenBackupFile(const std::string& path);
+// Adds to a finished file of this snapshot, and syncs.
+Status AppendTrailer(const std::string& path, const SnapshotInfo& snapshot,
+                     std::string_view trailer);
 // `file` must outlive it.
 StateSource SourceOf(SnapshotReader& file);
 

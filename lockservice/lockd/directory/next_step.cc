@@ -351,10 +351,9 @@ class Adviser {
 
   void SayHowToSalvage(const std::string& directory) {
     Say("No leader answers, and members change only while a majority runs. If a majority is gone "
-        "for good, stop all servers, and get the state for a new cluster out of a healthy "
-        "directory:");
+        "for good, stop all servers, and get the state for a new cluster. Add a --from for "
+        "each other directory and backup that is left:");
     Command("lockd salvage --dir " + directory + " --out BACKUP");
-    Say("If no directory is healthy, take your last backup: see `lockd restore --help`.");
   }
 
   void Say(std::string sentence) { lines_.push_back(std::move(sentence)); }

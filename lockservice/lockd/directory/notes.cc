@@ -13,10 +13,10 @@ namespace lockservice {
 using paxos::Status;
 
 bool IsPartOfDisk(const std::string& name) {
-  constexpr std::array<std::string_view, 16> kParts{
-      "identity",    "members", "anchor",    "db",        "moved",  "snapshots",
-      "joined.json", "removed", "condemned", "witnessed", "serial", "doubt",
-      "differs",     "forked",  "making",    "running"};
+  constexpr std::array<std::string_view, 17> kParts{
+      "identity",    "members", "anchor",    "db",        "moved",   "snapshots",
+      "joined.json", "removed", "condemned", "witnessed", "serial",  "doubt",
+      "differs",     "forked",  "making",    "running",   "ancestor"};
   std::string_view whole = name;
   if (whole.ends_with(".new")) whole.remove_suffix(4);
   return std::ranges::find(kParts, whole) != kParts.end();

@@ -106,26 +106,26 @@ is in doubt, heals or has a full log, or TMPDIR cannot be used; 76 too new, or o
 inline CLI::App* AddSalvage(CLI::App& app, SalvageFlags& flags) {
   CLI::App* salvage = app.add_subcommand(
       "salvage",
-      "Write the state in a stopped server's directory as a backup, when a majority of the disks "
-      "is gone for good");
+      "Write the newest sound state of the directories and backups that are left as a backup, when "
+      "a majority of the disks is gone for good");
   salvage->footer(R"(
-The directory is not changed. The server may have been behind, so salvage each directory that is
-left. Rank the files by the ballot that is printed, and then by the command. Give the best one to
-`lockd genesis --epoch` and `lockd restore`.
+Give all that is left, each with its own --from: directories of stopped servers, backups, and files
+that this command has written on other machines. They are not changed. A state that has differed or
+forked is taken only if it is given alone. Give the new file to `lockd genesis` and `lockd restore`.
 
-Exit codes: those of lockd (lockd --help); 1 if the file exists; 75 if the server still runs, or
-TMPDIR cannot be used; 65 if no state is left, or it takes --accept-loss; 76 if the directory is
-another program's.
+Exit codes: those of lockd (lockd --help); 1 if the file exists, or the sources are of different
+clusters; 75 if a server still runs, or TMPDIR cannot be used; 65 if no state is left, or it takes
+--accept-loss; 76 if a directory is another program's.
 )");
-  salvage->add_option("--dir,--data", flags.directory, "The directory")
+  salvage->add_option("--from,--dir,--data", flags.sources, "A directory or a backup; repeatable")
       ->required()
       ->check(WhyNoFile);
   salvage->add_option("--out", flags.out, "Backup to write; must not exist")
       ->required()
       ->check(WhyNoFile);
   salvage->add_flag("--accept-loss", flags.accepts_loss,
-                    "Also take a state that damage has cut short, or that of a server that was "
-                    "stopped for a wrong state");
+                    "Go on although a source that is damaged, or whose state may be wrong, may "
+                    "have had later commands");
   return salvage;
 }
 

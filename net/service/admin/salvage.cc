@@ -7,15 +7,16 @@
 #include <vector>
 
 #include "net/service/admin/fork_note.h"
+#include "net/service/admin/in_sessions.h"
 #include "net/service/admin/scratch_copy.h"
 #include "net/service/admin/stored_state.h"
 #include "net/service/host/host_journal.h"
+#include "net/service/server/setup.h"
 #include "paxos/snapshots/checkpoint_note.h"
 #include "storage/adoption.h"
 #include "storage/anchor.h"
 #include "storage/data_directory.h"
 #include "storage/files/directory_lock.h"
-#include "storage/files/new_file.h"
 #include "storage/journal/replay.h"
 #include "storage/log/mending.h"
 #include "storage/snapshots/snapshot_file.h"
@@ -111,30 +112,29 @@ class Salvager {
     return Status::Ok();
   }
 
-  Status WriteTo(const std::string& path) {
+  Result<StateFacts> WriteTo(const std::string& path) {
     const Result<StoredState> state = WriteLatestState(path);
     if (!state) return state.error();
-    const std::string loss = DescribeLoss(*state);
-    if (!loss.empty() && !source_.options.accepts_loss) {
-      return {ErrorCode::kDamaged, disk_.directory + ": " + loss +
-                                       ". If no other directory or backup is better, " +
-                                       source_.loss_option + " takes the state after command " +
-                                       ShortText(state->end.position.last_index)};
-    }
-    if (!loss.empty()) Warn(loss);
+    StateFacts facts = FactsOf(state->end);
+    facts.cluster = disk_.identity.cluster;
+    facts.genesis = disk_.identity.genesis;
+    facts.ancestor = ReadAncestor(disk_.directory);
+    facts.chosen = chosen_;
+    facts.ballot = state->ballot;
+    facts.reach = std::max(state->last, state->end.mark);
+    if (!taken_.has_log || contradicts_anchor_ || !journal_loss_.empty()) facts.reach.reset();
+    facts.loss = DescribeLoss(*state);
+    facts.has_forked = !ReadForkNote(disk_.directory).empty();
+    facts.fault = DescribeFault();
+    if (!facts.loss.empty()) Warn(facts.loss);
     WarnOf(*state);
-    info_.backup = BackupInfoOf(state->end);
-    // A later ballot says nothing about a state that ends before its entries.
-    info_.ballot =
-        state->end.mark < info_.chosen ? state->end.position.last_first_ballot : state->ballot;
-    info_.end = state->end.mark;
-    return Status::Ok();
+    facts.warnings = warnings_;
+    if (Status added = AppendFacts(path, state->end, facts); !added.ok()) return added;
+    return facts;
   }
 
-  [[nodiscard]] const SalvageInfo& info() const { return info_; }
-
  private:
-  void Warn(std::string warning) { info_.warnings.push_back(std::move(warning)); }
+  void Warn(std::string warning) { warnings_.push_back(std::move(warning)); }
 
   Status ReadShareOfJournal() {
     disk_.journal_share = &share_;
@@ -159,16 +159,17 @@ class Salvager {
       if (!state && !IsDamageOfSource(state.error())) return state;
       if (!state && damage_.ok()) damage_ = state.error();
       if (!state) continue;
-      info_.chosen = std::max(info_.chosen, state->chosen);
-      const bool is_all = parts.has_log && state->end.mark >= info_.chosen && !contradicts_anchor_;
+      chosen_ = std::max(chosen_, state->chosen);
+      const bool is_all = parts.has_log && state->end.mark >= chosen_ && !contradicts_anchor_;
       if (is_all || state->end.mark > latest) taken_ = parts;
       latest = std::max(latest, state->end.mark);
       if (is_all && latest != Slot{}) return state;
     }
     if (latest != Slot{}) return WriteState(taken_, path);
-    if (is_log_read_ && info_.chosen == Slot{})
+    if (is_log_read_ && chosen_ == Slot{} && !contradicts_anchor_ && journal_loss_.empty())
       return Status(ErrorCode::kNotFound, "the log in " + disk_.directory + " is empty");
-    return damage_.Annotate("no state can be made of " + disk_.directory);
+    return Status(ErrorCode::kDamaged,
+                  "no state can be made of " + disk_.directory + ": " + damage_.message());
   }
 
   // A failure of the backup's own disk says nothing about the directory.
@@ -236,9 +237,9 @@ class Salvager {
     if (!taken_.has_log) {
       loss = "the log cannot be replayed, so all after slot " + ShortText(state.end.mark) +
              " is missing";
-    } else if (state.end.mark < info_.chosen) {
+    } else if (state.end.mark < chosen_) {
       loss = "the log has a gap, so the chosen slots " + ShortText(state.end.mark.next()) + " to " +
-             ShortText(info_.chosen) + " are missing";
+             ShortText(chosen_) + " are missing";
     } else if (contradicts_anchor_) {
       loss =
           "the log has lost its last writes or does not fit the anchor, so acknowledged commands "
@@ -249,6 +250,14 @@ class Salvager {
     return loss + (loss.empty() ? "" : ", and ") +
            "the server was stopped for a state that may be wrong or old (" + verdict.message() +
            ")";
+  }
+
+  // Empty unless the state may not be the cluster's.
+  [[nodiscard]] std::string DescribeFault() const {
+    if (!storage::CheckVerdict(disk_.directory).ok())
+      return "its server was stopped for a state that may be wrong or old";
+    if (!ReadForkNote(disk_.directory).empty()) return "its log has forked from another";
+    return HasEntry(disk_.directory, "differs") ? "its state has differed from the cluster's" : "";
   }
 
   void WarnOf(const StoredState& state) {
@@ -280,33 +289,41 @@ class Salvager {
   bool is_log_read_ = false;
   SalvagedParts taken_;
   Status damage_;  // why the first try that failed did so
-  SalvageInfo info_;
+  Slot chosen_;
+  std::vector<std::string> warnings_;
 };
 
 }  // namespace
 
-Result<SalvageInfo> SalvageInto(const std::string& path, const SalvageSource& source) {
+Result<SalvageSource> SourceOfService(
+    const std::string& directory, const ServiceOptions& options,
+    const std::function<std::unique_ptr<ServiceMachine>()>& make_machine) {
+  if (storage::ReadIdentity(directory) && !IsDirectoryOfService(directory))
+    return Status(
+        ErrorCode::kForeign,
+        directory + " is no Service's directory. Salvage it with the program that wrote it");
+  const auto with_machine = [directory, &options, &make_machine](const MachineUse& use) {
+    History history(directory, LogNothing);
+    return InSessions(options, make_machine(), [&](SessionTable& table, WatchedMachine& inside) {
+      const Status same = inside.Follow(history);  // [U2]
+      return same.ok() ? use(table) : same;
+    });
+  };
+  const Result<Setup> setup = ReadSetup(directory);
+  return SalvageSource{.directory = directory,
+                       .genesis = setup ? std::optional(setup->genesis()) : std::nullopt,
+                       .machine_level = WithLevelOf(options, make_machine().get()).machine_level,
+                       .with_machine = with_machine};
+}
+
+Result<StateFacts> SalvageDirectory(const SalvageSource& source, const std::string& path) {
   const auto lock = storage::DirectoryLock::Take(source.directory);
   if (!lock && lock.error().code() == ErrorCode::kUnavailable)
     return lock.error().WithMessage(lock.error().message() + ": stop that server first");
   if (!lock) return lock.error();
   Salvager salvager(source);
-  Status status = salvager.Identify();
-  if (status.ok())
-    status =
-        storage::detail::MakeNewFile(path, 0600, std::bind_front(&Salvager::WriteTo, &salvager));
-  if (!status.ok()) return status;
-  return salvager.info();
-}
-
-// The command alone would favor a deposed leader's long tail, which was never chosen.
-std::string DescribeRank(const SalvageInfo& info) {
-  return "Its ballot is " + ShortText(info.ballot) + ". It ends at slot " + ShortText(info.end) +
-         ", and is known to be chosen up to slot " + ShortText(info.chosen) +
-         ".\nThis server may have been behind, so later commands may be missing. Salvage every "
-         "directory that is left. Use the file with the highest ballot, and of those the one with "
-         "the highest command. Pass over a file that ends before a slot that another knows to be "
-         "chosen. If that leaves none, use the one that ends last.\n";
+  if (Status known = salvager.Identify(); !known.ok()) return known;
+  return salvager.WriteTo(path);
 }
 
 bool IsDirectoryOfService(const std::string& directory) {

@@ -1,12 +1,15 @@
-// Makes a backup of the directory of a stopped server, for Salvage (admin.h) and `lockd salvage`.
-// It works on scratch copies, and takes the latest state that the directory's sound parts give.
+// Makes a backup of the directory of a stopped server, for Salvage (admin.h), `lockd salvage` and
+// hosts. It works on scratch copies, and takes the latest state that the directory's sound parts
+// give.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
+#include "net/service/admin/state_facts.h"
 #include "paxos/members/genesis.h"
 #include "paxos/state_machine.h"
 #include "quorate/admin.h"
@@ -15,21 +18,23 @@ namespace paxos::service::detail {
 
 using MachineUse = std::function<Status(StateMachine& machine)>;
 
+// A directory, and how its program reads it.
 struct SalvageSource {
   std::string directory{};
   std::optional<Genesis> genesis{};  // none: the file `members` says it, if anything does
   std::uint32_t machine_level = 1;   // that this program understands
   // Calls `use` with a new machine in its first state, whose database is not open yet.
   std::function<Status(const MachineUse& use)> with_machine{};
-  SalvageOptions options{};
-  std::string loss_option{};  // the user's name for `options.accepts_loss`
 };
 
-// The errors are those of Salvage.
-Result<SalvageInfo> SalvageInto(const std::string& path, const SalvageSource& source);
+// `options` and `make_machine` must outlive the result. kForeign: it is no Service's directory.
+Result<SalvageSource> SourceOfService(
+    const std::string& directory, const ServiceOptions& options,
+    const std::function<std::unique_ptr<ServiceMachine>()>& make_machine);
 
-// Two lines that say how to choose among several backups.
-std::string DescribeRank(const SalvageInfo& info);
+// Writes whatever state there is over `path`, however short or wrong. kNotFound: the directory has
+// never had a call. The other errors are those of Salvage.
+Result<StateFacts> SalvageDirectory(const SalvageSource& source, const std::string& path);
 
 // Whether it has a file that only a Service or a Host writes.
 bool IsDirectoryOfService(const std::string& directory);

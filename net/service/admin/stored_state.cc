@@ -40,9 +40,11 @@ class Replayer final : private Storage, private Transport, private NodeEvents {
     found_.snapshot = durable->snapshot;
     found_.forgotten = durable->forgotten;
     found_.log_bytes = durable->log_bytes;
-    found_.chosen = durable->chosen_prefix;
-    for (const AcceptedEntry& accepted : durable->accepted)
+    found_.chosen = found_.last = durable->chosen_prefix;
+    for (const AcceptedEntry& accepted : durable->accepted) {
+      found_.last = std::max(found_.last, accepted.slot);
       found_.ballot = std::max({found_.ballot, accepted.ballot, accepted.entry->first_ballot});
+    }
     if (reading_ != Reading::kSalvage) return durable;
     if (Status chosen = ChooseBeginning(*durable); !chosen.ok()) return chosen;
     TakeAcceptedAsChosen(*durable);

@@ -41,6 +41,7 @@ struct StoredState {
   Slot forgotten{};
   std::uint64_t log_bytes = 0;
   Slot chosen{};       // how far the server knew its log to be chosen
+  Slot last{};         // that is chosen, or in which it has accepted an entry
   Ballot ballot{};     // the highest in which it has accepted or learned an entry
   SnapshotInfo end{};  // where the replay ended
   std::optional<Configuration> members{};  // there; none without the genesis

@@ -1,4 +1,5 @@
 // What the examples wrote when their formats were new, and in each release from 0.3 on.
+#include "net/service/admin/state_facts.h"
 #include "net/service/examples/jobs/jobs.h"
 #include "net/service/examples/store/store.h"
 #include "quorate/admin.h"
@@ -43,6 +44,16 @@ class ServiceFixturesTest : public ServiceCluster {
 
 TEST_F(ServiceFixturesTest, TheBackupOfATypedMachineOpens) {
   EXPECT_EQ(*Restored<::Store>("typed.backup").Ask("colour").get(), "red");
+}
+
+// Its cluster was restored from typed.backup, and has then got "round".
+TEST_F(ServiceFixturesTest, ASalvagedFileKnowsTheAncestorOfItsDirectory) {
+  const detail::StateCandidate file = detail::ReadBackupCandidate(Fixture("salvaged/store.backup"));
+  ASSERT_TRUE(file.facts.ancestor) << file.trouble.message();
+  EXPECT_EQ(file.facts.ancestor, detail::ReadAncestor(Fixture("salvaged")));
+  EXPECT_EQ(file.facts.ancestor->backup,
+            detail::ReadBackupCandidate(Fixture("typed.backup")).facts.checksum);
+  EXPECT_EQ(*Restored<::Store>("salvaged/store.backup").Ask("shape").get(), "round");
 }
 
 TEST_F(ServiceFixturesTest, TheBackupOfAMachineOnSqliteOpens) {

@@ -27,6 +27,7 @@ class SalvageTest : public ServiceCluster, public testing::WithParamInterface<co
   }
   // A snapshot has A to C. All entries but that of H are in tables.
   void SetUp() override {
+    options_.tuning.stop_time_max = {};  // or each stop would save a snapshot
     ASSERT_EQ(Service::Init(OptionsOf('a'), FoundingOf('a', "a")), Status::Ok());
     Restart();
     Write("ABC");
@@ -57,7 +58,11 @@ class SalvageTest : public ServiceCluster, public testing::WithParamInterface<co
   // The notes of a cluster that is restored from the directory, or why there is no backup.
   std::string Rescue(const SalvageOptions& how = {}) {
     const auto before = Files();
-    const Result<SalvageInfo> saved = Salvage({.directory = directory_}, file_, Machine, how);
+    std::vector<std::string> sources = others_;
+    sources.insert(sources.begin(), directory_);
+    const Result<SalvageInfo> saved = others_.empty()
+                                          ? Salvage({.directory = directory_}, file_, Machine, how)
+                                          : Salvage({}, sources, file_, Machine, how);
     EXPECT_TRUE(Files() == before);
     EXPECT_EQ(fs::exists(file_), saved.has_value());
     if (!saved) return saved.error().message();
@@ -72,7 +77,17 @@ class SalvageTest : public ServiceCluster, public testing::WithParamInterface<co
     return Rescue({.accepts_loss = true});
   }
 
+  // Returns a copy of the directory as it was. The directory itself gets I.
+  std::string LeaveCopyBehind() {
+    fs::copy(directory_, folder_ / "behind", fs::copy_options::recursive);
+    Restart();
+    Write("I");
+    services_.clear();
+    return folder_ / "behind";
+  }
+
   fs::path directory_ = folder_ / "a";
+  std::vector<std::string> others_;  // further sources
   const std::string file_ = folder_ / "saved";
   std::string said_;
 };
@@ -139,12 +154,9 @@ TEST_P(SalvageTest, WithoutALogAndASnapshotOnlyADatabaseHelps) {
 }
 
 TEST_P(SalvageTest, ALogThatIsShorterThanItsAnchorIsALoss) {
-  fs::copy(directory_, folder_ / "copy", fs::copy_options::recursive);
-  Restart();
-  Write("I");
-  services_.clear();
-  fs::rename(directory_ / "anchor", folder_ / "copy/anchor");
-  directory_ = folder_ / "copy";
+  const std::string behind = LeaveCopyBehind();
+  fs::rename(directory_ / "anchor", behind + "/anchor");
+  directory_ = behind;
   EXPECT_EQ(RescueWithLoss(), "ABCDEFGH");
   EXPECT_TRUE(Says(said_, "has lost its last writes"));
 }
@@ -185,6 +197,78 @@ TEST_P(SalvageTest, AGroupIsSalvagedOnceItHasStoppedWhileItsHostRuns) {
             ErrorCode::kUnavailable);
   group.reset();
   EXPECT_EQ(Rescue(), "X");
+}
+
+TEST_P(SalvageTest, OfSeveralSourcesTheNewestIsTaken) {
+  others_ = {LeaveCopyBehind(), folder_ / "old"};
+  EXPECT_EQ(Rescue(), "ABCDEFGHI");
+  EXPECT_TRUE(Says(said_, "It is from " + directory_.string()));
+  for (const std::string& other : others_)
+    EXPECT_TRUE(Says(said_, other + " is passed over: it ends at command"));
+  EXPECT_FALSE(Says(said_, "warning")) << said_;
+}
+
+TEST_P(SalvageTest, ABackupThatIsNewerThanEachDirectoryIsTaken) {
+  const std::string behind = LeaveCopyBehind();
+  Restart();
+  others_ = {folder_ / "new"};
+  ASSERT_TRUE(Backup({.servers = ClientAddress('a'), .timeout = kPatience}, others_[0]));
+  directory_ = behind;
+  EXPECT_EQ(Rescue(), "ABCDEFGHI");
+  EXPECT_TRUE(BytesOf(file_) == BytesOf(others_[0]));
+}
+
+TEST_P(SalvageTest, ADifferingStateIsPassedOverAlsoAsASalvagedFile) {
+  const std::string behind = LeaveCopyBehind();
+  std::ofstream(directory_ / "differs") << "";
+  others_ = {folder_ / "from-afar"};
+  ASSERT_TRUE(Salvage({.directory = directory_}, others_[0], Machine));
+  directory_ = behind;
+  EXPECT_TRUE(Says(Rescue(), "may have had later calls, but its state has differed"));
+  EXPECT_EQ(Rescue({.accepts_loss = true}), "ABCDEFGH");
+}
+
+TEST_P(SalvageTest, AGapIsNoLossIfAnotherDirectoryHasIt) {
+  others_ = {LeaveCopyBehind()};
+  directory_ = std::exchange(others_[0], directory_);
+  Spoil("db", 'E');
+  for (const char* part : {"machine", "snapshots"}) fs::remove_all(directory_ / part);
+  EXPECT_EQ(Rescue(), "ABCDEFGHI");
+}
+
+TEST_P(SalvageTest, ADirectoryThatCannotBeReadIsGivenUpOnlyOnRequest) {
+  others_ = {folder_ / "old"};
+  for (const char* part : {"db", "machine", "snapshots"}) fs::remove_all(directory_ / part);
+  EXPECT_TRUE(Says(Rescue(), "may have had later calls, but it cannot be read"));
+  EXPECT_EQ(Rescue({.accepts_loss = true}), "ABC");
+}
+
+TEST_P(SalvageTest, ADamagedBackupThatIsOlderHoldsNothingUp) {
+  others_ = {folder_ / "old"};
+  storage::spoiling::FlipBit(others_[0], 5000);
+  EXPECT_EQ(Rescue(), "ABCDEFGH");
+}
+
+TEST_P(SalvageTest, N3_ASourceOfAnotherClusterOrAMisspelledOneIsRefused) {
+  ASSERT_EQ(Service::Init(OptionsOf('c'), FoundingOf('c', "c")), Status::Ok());
+  ASSERT_TRUE((*Service::Start(OptionsOf('c'), Machine()))->Call("X").get());
+  others_ = {folder_ / "c"};
+  EXPECT_TRUE(Says(Rescue({.accepts_loss = true}), "are of different clusters"));
+  directory_ = std::exchange(others_[0], folder_ / "old");
+  EXPECT_TRUE(Says(Rescue({.accepts_loss = true}), "are of different clusters"));
+  others_ = {folder_ / "odl"};
+  EXPECT_TRUE(Says(Rescue({.accepts_loss = true}), "there is no directory or file"));
+}
+
+TEST_P(SalvageTest, ARestoredClusterIsNewerThanTheOneThatItHasReplaced) {
+  const std::string old = folder_ / "old";
+  Founding founding = FoundingOf('c', "c");
+  founding.cluster += CheckBackup(old)->tag;
+  ASSERT_EQ(Restore(OptionsOf('c'), founding, old, Machine()), Status::Ok());
+  ASSERT_TRUE((*Service::Start(OptionsOf('c'), Machine()))->Call("X").get());
+  others_ = {folder_ / "c", old};
+  EXPECT_EQ(Rescue(), "ABCX");
+  EXPECT_TRUE(Says(said_, "a restore has replaced its cluster"));
 }
 
 TEST_P(SalvageTest, ADirectoryOfAnotherKindIsRefused) {

@@ -27,7 +27,7 @@ constexpr const char* kUsage = R"(usage: store COMMAND ...
   check FILE                     proves a backup, by loading it
   restore DIR FILE NAME SERVER...  as init, for a new cluster that begins with the backup
   doctor DIR                     checks the directory of a stopped server
-  salvage DIR FILE               makes a backup of that directory, if a majority is lost
+  salvage FROM... FILE           saves the newest state of these directories and backups
 A SERVER is NAME=ADDRESS_FOR_SERVERS,ADDRESS_FOR_CLIENTS, as in a=127.0.0.1:7101,127.0.0.1:7201.
 TO lists addresses for clients, with commas.
 )";
@@ -79,7 +79,7 @@ int Doctor(const Words& w) {
 
 int Salvage(const Words& w) {
   const auto machine = [] { return std::make_unique<Typed<Store>>(); };
-  const auto saved = quorate::Salvage({.directory = w[0]}, w[1], machine);
+  const auto saved = quorate::Salvage({}, Words(w.begin(), w.end() - 1), w.back(), machine);
   return saved ? Print(Describe(*saved)) : Report(saved.error());
 }
 
@@ -124,7 +124,7 @@ int main(int argc, char** argv) {
   if (is("check", 1, 1)) return Check(words);
   if (is("restore", 4, 66)) return Restore(words);
   if (is("doctor", 1, 1)) return Doctor(words);
-  if (is("salvage", 2, 2)) return Salvage(words);
+  if (is("salvage", 2, 66)) return Salvage(words);
   (command == "--help" ? std::cout : std::cerr) << kUsage;
   return command == "--help" ? 0 : 64;
 }
