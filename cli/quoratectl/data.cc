@@ -44,22 +44,23 @@ majority, or may be hidden on hosts that do not answer; 77 no permission)",
 
 constexpr CommandHelp kRestoreHelp = {
     .name = "restore",
-    .summary = "Bring lost groups back from a backup, under their names",
-    .usage = "PATH [GROUP...] [--gone HOST,...] [--on HOST,...]",
+    .summary = "Bring lost groups back from what is left, under their names",
+    .usage = "[PATH [GROUP...]] [--gone HOST,...] [--on HOST,...]",
     .text =
-        R"(Founds each lost group of the backup anew, on hosts that run, new or old. Groups that are not
-lost stay as they are: to take one back to its backup, delete it first. Clients need no change,
-but their sessions end. What is left of the old groups is set aside, also on hosts that come back.
-A group is refused if a replica is left that is newer than its backup.
+        R"(Founds each lost group anew, on hosts that run, new or old. It takes the newest sound state
+that the group's backup and its remaining replicas have. If PATH is one file, it takes that file.
+Groups that are not lost stay as they are: to take one back to its backup, delete it first.
+Clients need no change, but their sessions end. What is left of the old groups is set aside,
+also on hosts that come back.
 The old groups must be stopped, so each host must answer or be named with --gone.)",
     .examples = R"(quoratectl restore backups/monday
 quoratectl restore backups/monday shard-7
 quoratectl restore backups/monday --gone a,b,c
 quoratectl restore backups/monday --copy)",
     .exit_codes =
-        R"(0 all serve; 1 refused; 65 a file is damaged, or a lost group is not in the backup; 66 a file is
-missing; 69 no server answers; 74 a disk failed; 75 a host is missing; 76 a host's program is too
-old; 77 no permission)",
+        R"(0 all serve; 1 refused; 65 a file is damaged, nothing is left of a lost group, or it takes
+--lose-calls; 66 a file is missing; 69 no server answers; 74 a disk failed; 75 a host is missing;
+76 a host's program is too old; 77 no permission)",
 };
 
 int VerifyGroups(const AdminClient& admin, const Words& words) {
@@ -133,8 +134,8 @@ void AddRestoreCommand(AdminCommands& commands, Words& words) {
         wish->replicas = *replicas;
         return PrintGroups(words, "restored", admin.Restore(*wish));
       });
-  restore.AddOperand("PATH", "The folder that backup has written, or one file",
-                     NameInto(wish->path));
+  restore.AddOptionalOperand("PATH", "The folder that backup has written, or one file",
+                             NameInto(wish->path));
   restore.AddOptionalOperand("GROUP", "Only these groups", NamesInto(wish->groups));
   restore.RepeatsLastOperand();
   Options& options = restore.options();
@@ -146,7 +147,8 @@ void AddRestoreCommand(AdminCommands& commands, Words& words) {
               CountInto(*replicas, kVotersMax));
   options.AddFlag("--copy", "Make a copy on other hosts, and leave the backup's fleet alone",
                   [wish] { wish->is_copy = true; });
-  options.AddFlag("--lose-calls", "Go on although a replica is left that is newer than the backup",
+  options.AddFlag("--lose-calls",
+                  "Go on although a damaged or differing replica or backup may be newer",
                   [wish] { wish->accepts_loss = true; });
   options.Add("--epoch", "Fences go on from a million times this (default: seconds since 1970)",
               EpochInto(wish->epoch));

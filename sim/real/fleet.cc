@@ -226,15 +226,17 @@ class Fleet final : public Hosts {
     };
     const auto restore = [this, group](AdminClient& admin) {
       const ServerSet victims = world_.groups[group].homes;
-      service::Restoration wish{.path = kBackupsFolder,
-                                .hosts = NamesOf(~victims),
-                                .gone = NamesOf(victims),
-                                .accepts_loss = true};
-      for (std::size_t i = 0; i < groups(); ++i)
-        if (IsLostWith(i, victims)) wish.groups.push_back(NameOf(i));
+      service::Restoration wish{.hosts = NamesOf(~victims), .gone = NamesOf(victims)};
       for (std::size_t i = 0; i < kHostsOfAFleet; ++i)
         if (victims.test(i)) wish.gone.push_back(world_.servers[i].ClientAddress());
-      return StatusOf(admin.Restore(wish));
+      for (std::size_t i = 0; i < groups(); ++i) {
+        if (!IsLostWith(i, victims)) continue;
+        // The judge expects the backup's state, and a named file wins over a newer replica.
+        wish.path = std::string(kBackupsFolder) + "/" + NameOf(i) + ".backup";
+        wish.groups = {NameOf(i)};
+        if (const auto restored = admin.Restore(wish); !restored) return restored.error();
+      }
+      return Status::Ok();
     };
     return {BackUpAndStrike(strike), Twice(Doing("restore --gone", restore))};
   }

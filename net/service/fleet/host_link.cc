@@ -28,6 +28,11 @@ Result<HostInfo> HostLink::Ask(const HostRequest& request) try {
   return StatusOfShortage("ask the host", error);
 }
 
+Result<std::string> HostLink::Fetch(const HostRequest& request) {
+  if (const auto answered = Ask(request); !answered) return answered.error();
+  return std::exchange(known_, {});
+}
+
 Status HostLink::Connect(const std::string& group) {
   connection_->Open(address_,
                     {GreetingOf({.role = net::Role::kClient, .cluster = net::detail::kHostCluster}),

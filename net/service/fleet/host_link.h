@@ -21,6 +21,8 @@ class HostLink final : private net::detail::ServerConnectionEvents {
 
   // Connects if need be. kUnavailable: no answer came, or another host is at the address.
   Result<HostInfo> Ask(const HostRequest& request);
+  // Ask, for a request that gets bytes.
+  Result<std::string> Fetch(const HostRequest& request);
   // All pages. kForeign: the server there is no host, or one that does not know the protocol.
   Result<HostInfo> Describe();
   // Sends the part of `news` that the host's certificate names, and returns the host's register if

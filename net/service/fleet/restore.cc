@@ -10,14 +10,13 @@
 #include "net/service/fleet/founding.h"
 #include "net/service/fleet/mismatches.h"
 #include "net/service/fleet/restore_plan.h"
+#include "net/service/fleet/restore_source.h"
 #include "net/service/fleet/tasks.h"
 #include "net/service/host/directory.h"
-#include "storage/snapshots/snapshot_file.h"
+#include "storage/files/file_system.h"
 
 namespace paxos::service::detail {
 namespace {
-
-constexpr std::size_t kSentPartBytes = std::size_t{1} << 20;
 
 // A file stays when its group is deleted, and then counts only if it is asked for.
 Result<AdminClient::Names> GroupsIn(const BackupPlace& place, const BackupList& list) {
@@ -48,11 +47,10 @@ Result<BackupToRestore> ReadBackupOf(const std::string& group, const BackupPlace
   if (!place.is_folder && !list.groups.empty() && listed == list.groups.end())
     return Status(ErrorCode::kConflict,
                   place.path + " is a backup of " + list.groups.begin()->first);
-  BackupToRestore backup{place.FileOf(group)};
-  const auto file = storage::detail::OpenBackupFile(backup.file);
-  if (!file) return file.error();
-  backup.checksum = ChecksumOf(file->snapshot());
-  backup.last_index = file->snapshot().position.last_index;
+  BackupToRestore backup{.is_named = !place.is_folder};
+  const std::string file = place.FileOf(group);
+  if (!place.path.empty() && (listed != list.groups.end() || storage::Exists(file).value_or(true)))
+    backup.file = ReadBackupCandidate(file);
   if (listed == list.groups.end()) return backup;
   backup.instance = listed->second;
   for (const auto& [key, record] : list.known.InstancesOf(group)) {
@@ -72,20 +70,6 @@ Status CheckNoOtherFleetAnswers(const Survey& ours, const Survey& with_backup) {
     return {ErrorCode::kConflict,
             "the backup is of a fleet whose host " + host.self.name + " runs at " + host.address +
                 ". Add that address to the endpoints. For a copy beside that fleet, add --copy"};
-  }
-  return Status::Ok();
-}
-
-Status SendFile(HostLink& link, const std::string& group, const std::string& path,
-                std::uint64_t token) {
-  auto file = storage::FileReader::Open(path);
-  if (!file) return file.error();
-  for (SendBackup part{token}; !part.is_last; part.offset += part.bytes.size()) {
-    const Result<std::string_view> bytes = file->Read(kSentPartBytes);
-    if (!bytes) return bytes.error();
-    part.bytes = *bytes;
-    part.is_last = bytes->size() < kSentPartBytes;
-    if (const auto sent = link.Ask({group, part}); !sent) return sent.error();
   }
   return Status::Ok();
 }
@@ -119,13 +103,17 @@ class Restorer {
   }
 
   Status ReadBackups() {
+    if (wish_.path.empty() && wish_.is_copy)
+      return {ErrorCode::kInvalidArgument, "a copy is made of a backup: give its path"};
+    if (wish_.path.empty() && wish_.groups.empty()) return Status::Ok();
     std::error_code is_missing;
-    const BackupPlace place{wish_.path, std::filesystem::is_directory(wish_.path, is_missing)};
-    if (!std::filesystem::exists(wish_.path, is_missing))
+    const BackupPlace place{
+        wish_.path, wish_.path.empty() || std::filesystem::is_directory(wish_.path, is_missing)};
+    if (!wish_.path.empty() && !std::filesystem::exists(wish_.path, is_missing))
       return {ErrorCode::kNotFound, "there is no file or folder \"" + wish_.path + "\""};
     if (!place.is_folder && wish_.groups.size() > 1)
       return {ErrorCode::kInvalidArgument, "a file is the backup of one group: give the folder"};
-    const Result<BackupList> list = ReadBackupList(place);
+    const Result<BackupList> list = wish_.path.empty() ? BackupList{} : ReadBackupList(place);
     if (!list) return list.error();
     const auto groups = wish_.groups.empty() ? GroupsIn(place, *list) : wish_.groups;
     if (!groups) return groups.error();
@@ -136,6 +124,7 @@ class Restorer {
       if (backup && wish_.is_copy) backup->instance.reset();
       if (backup) backups_[group] = *std::move(backup);
     }
+    takes_all_lost_ = place.is_folder && wish_.groups.empty() && !wish_.is_copy;
     known_ = wish_.is_copy ? list->known.OnlyRetired() : list->known;
     return backups_.empty() ? failure_ : Status::Ok();
   }
@@ -146,8 +135,12 @@ class Restorer {
       Result<Survey> whole = ours.known.Includes(known_) ? ours : surveyor_.Take(known_);
       if (!whole) return whole.error();
       if (Status alone = CheckNoOtherFleetAnswers(ours, *whole); !alone.ok()) return alone;
-      Result<RestorePlan> plan = PlanRestore(*whole, backups_, wish_);
+      std::map<std::string, BackupToRestore> wanted = backups_;
+      if (takes_all_lost_)
+        for (const std::string& name : LostGroupsWithSurvivors(*whole)) wanted.try_emplace(name);
+      Result<RestorePlan> plan = PlanRestore(*whole, wanted, wish_);
       if (!plan) return plan.error();
+      backups_ = std::move(wanted);
       survey_ = *std::move(whole);
       plan_ = *std::move(plan);
       return Status::Ok();
@@ -166,37 +159,51 @@ class Restorer {
   }
 
   // Those for which it fails are left out of the later steps.
-  void ForEachNewGroup(const std::string& verb,
-                       const std::function<Status(const NewGroup&)>& work) {
+  void ForEachNewGroup(const std::string& verb, const std::function<Status(NewGroup&)>& work) {
     std::mutex mutex;
     std::set<std::string> done;
-    const auto run = [&](const NewGroup& group) {
+    const auto run = [&](NewGroup& group) {
       Status status = work(group);
       const std::lock_guard lock(mutex);
       if (status.ok()) done.insert(group.name);
       return status;
     };
     std::vector<GroupTask> tasks;
-    for (const NewGroup& group : plan_.groups)
-      tasks.push_back({verb + group.name, std::bind_front(run, group), "a founder"});
+    for (NewGroup& group : plan_.groups)
+      tasks.push_back({verb + group.name, std::bind_front(run, std::ref(group)), "a founder"});
     NoteFailure(RunTasks(tasks, surveyor_.log()));
     std::erase_if(plan_.groups, [&](const NewGroup& group) { return !done.contains(group.name); });
   }
 
+  Status ChooseOrigin(RestoreSource& source, NewGroup& group) const {
+    if (!plan_.endings.contains(group.name)) return Status::Ok();  // an earlier run has chosen
+    if (Status chosen = source.Choose(wish_); !chosen.ok()) return chosen;
+    const auto epoch = EpochOfRestore(survey_, group.name, source.facts().last_index, wish_);
+    if (!epoch) return epoch.error();
+    group.origin = {*epoch, source.facts().checksum};
+    return Status::Ok();
+  }
+
+  [[nodiscard]] Status SendToFounders(const RestoreSource& source, const NewGroup& group) const {
+    for (const MemberInfo& founder : group.founders) {
+      const NodeId node = FounderIdIn(group.origin, group.name, founder.name);
+      if (survey_.FindReplica(group.name, node) != nullptr) continue;
+      Status sent = source.SendTo(*survey_.FindHost(founder.name));
+      if (sent.ok()) continue;
+      if (sent.code() != ErrorCode::kUnavailable) UndoOnHosts(surveyor_, survey_, claims_, group);
+      return sent;
+    }
+    return Status::Ok();
+  }
+
   Status SendAll() {
-    ForEachNewGroup("send ", [this](const NewGroup& group) {
-      for (const MemberInfo& founder : group.founders) {
-        const HostInfo& host = *survey_.FindHost(founder.name);
-        if (survey_.FindReplica(group.name, FounderIdIn(group.origin, group.name, founder.name)) !=
-            nullptr)
-          continue;
-        const Status sent = SendFile(*surveyor_.SlowLinkTo(host), group.name,
-                                     backups_.at(group.name).file, claims_.token());
-        if (sent.ok()) continue;
-        if (sent.code() != ErrorCode::kUnavailable) UndoOnHosts(surveyor_, survey_, claims_, group);
-        return sent.Annotate("host " + founder.name);
-      }
-      return Status::Ok();
+    ForEachNewGroup("prepare ", [this](NewGroup& group) {
+      RestoreSource source(surveyor_, survey_, claims_.token(), group.name,
+                           backups_.at(group.name));
+      Status status = ChooseOrigin(source, group);
+      if (status.ok()) status = SendToFounders(source, group);
+      source.Release();
+      return status;
     });
     return Status::Ok();
   }
@@ -205,11 +212,7 @@ class Restorer {
     if (plan_.groups.empty()) return Status::Ok();
     Register news = known_;
     for (const NewGroup& group : plan_.groups) {
-      if (!plan_.endings.contains(group.name)) continue;
-      news.Merge(plan_.endings.at(group.name));
-      if (survey_.groups.contains(group.name))
-        surveyor_.Say(Severity::kWarning, "what is left of " + group.name +
-                                              " is set aside, and may be newer than the backup");
+      if (plan_.endings.contains(group.name)) news.Merge(plan_.endings.at(group.name));
     }
     if (Status told = surveyor_.Publish(survey_, news); !told.ok()) return told;
     const Result<Survey> after = AwaitSetAside(surveyor_, NamesOfGroups());
@@ -249,7 +252,8 @@ class Restorer {
   const Restoration& wish_;
   Claims claims_{surveyor_, Claims::Purpose::kFounding};
   std::map<std::string, BackupToRestore> backups_;
-  Register known_;  // that has come with them
+  bool takes_all_lost_ = true;  // also the groups without a backup
+  Register known_;              // that has come with them
   Survey survey_;
   RestorePlan plan_;
   Status failure_;

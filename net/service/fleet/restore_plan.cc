@@ -34,7 +34,8 @@ Status CheckSilentAreGone(const Survey& survey, const Restoration& wish) {
 
 bool IsMadeOf(const Survey& survey, const std::string& name, const LivingInstance& instance,
               const BackupToRestore& backup) {
-  const Origin origin{instance.key.epoch, backup.checksum};
+  if (!backup.file || !backup.file->trouble.ok()) return false;
+  const Origin origin{instance.key.epoch, backup.file->facts.checksum};
   const std::vector<NodeId>& founders = survey.groups.at(name).members.founders;
   return origin.epoch > 0 && std::ranges::any_of(survey.hosts, [&](const HostInfo& host) {
            return std::ranges::count(founders, FounderIdIn(origin, name, host.self.name)) > 0;
@@ -45,13 +46,49 @@ bool HasMostDirectories(const LivingInstance& instance) {
   return 2 * instance.hosts.size() > instance.record.homes.size();
 }
 
+// Some founder of a restore has no directory yet, so the others wait for it.
+bool IsHalfRestored(const Survey& survey, const std::string& name, const LivingInstance& instance) {
+  if (instance.hosts.empty()) return false;
+  const MembersStatus& members = survey.groups.at(name).members;
+  return IsRestored(members.founders) && !IsFounded(members) &&
+         instance.hosts.size() < members.founders.size();
+}
+
 // Directories count that cannot run at the moment, since they may be newer than the backup. And a
 // replica that is at work may reach voters that this command does not.
-bool MayHaveMajority(const LivingInstance& instance, const std::string& name) {
+bool MayHaveMajority(const Survey& survey, const std::string& name,
+                     const LivingInstance& instance) {
   const auto is_at_work = [&](const HostInfo* host) {
     return paxos::detail::IsAtWork(host->ReplicaOf(name)->verdict);
   };
-  return HasMostDirectories(instance) || std::ranges::any_of(instance.hosts, is_at_work);
+  return (HasMostDirectories(instance) && !IsHalfRestored(survey, name, instance)) ||
+         std::ranges::any_of(instance.hosts, is_at_work);
+}
+
+// An earlier run of the same command may have made it of a replica.
+bool HasTakenPlaceOf(const Survey& survey, const std::string& name, const LivingInstance& instance,
+                     const BackupToRestore& backup) {
+  if (backup.is_named || !IsRestored(survey.groups.at(name).members.founders)) return false;
+  return !backup.file || (backup.instance && backup.instance->epoch < instance.key.epoch &&
+                          survey.known.HasEnded(name, *backup.instance));
+}
+
+// Those that a restore has ended, which was then interrupted. None if any has a successor.
+std::vector<LivingInstance> ReplacedInstancesOf(const Survey& survey, const std::string& name) {
+  std::vector<LivingInstance> replaced;
+  const std::uint64_t last = LastEpochOf(survey, name);
+  for (const auto& [key, record] : survey.known.InstancesOf(name))
+    if (key.epoch == last && record.fate == Fate::kReplaced) replaced.push_back({key, record});
+  return replaced;
+}
+
+std::vector<std::string> HomesOf(const Survey& survey, const std::string& name) {
+  std::vector<LivingInstance> lost = LivingInstancesOf(survey, name);
+  if (lost.empty()) lost = ReplacedInstancesOf(survey, name);
+  std::vector<std::string> homes;
+  if (lost.empty()) return homes;
+  for (const auto& [host, home] : lost.front().record.homes) homes.push_back(host);
+  return homes;
 }
 
 // Until it runs, a replica does not tell who its members are.
@@ -64,25 +101,6 @@ Status CheckNoneStarts(const Survey& survey, const std::string& name) {
   return Status::Ok();
 }
 
-// Commands of sessions count too, so a replica that is ahead need not have later calls.
-Status CheckNoneIsNewer(const std::string& name, const LivingInstance& instance,
-                        const BackupToRestore& backup) {
-  const bool is_another = backup.instance && !MayBeSame(instance.key, *backup.instance);
-  for (const HostInfo* host : instance.hosts) {
-    const std::optional<NodeStatus>& status = host->ReplicaOf(name)->status;
-    if (!is_another && status && status->applied_index <= backup.last_index) continue;
-    const std::string has = is_another || !status
-                                ? " may have calls that the backup lacks"
-                                : " has applied command " + ShortText(status->applied_index) +
-                                      ", and the backup ends at " + ShortText(backup.last_index);
-    return {ErrorCode::kConflict,
-            name + " is not restored, since its replica on host " + host->self.name + has +
-                ". To keep those calls, Salvage that directory, and restore the salvaged file. To "
-                "give them up, add --lose-calls"};
-  }
-  return Status::Ok();
-}
-
 class RestorePlanner {
  public:
   RestorePlanner(const Survey& survey, const Restoration& wish, Placer placer)
@@ -91,13 +109,19 @@ class RestorePlanner {
   Status Add(const std::string& name, const BackupToRestore& backup) {
     const std::vector<LivingInstance> living = LivingInstancesOf(survey_, name);
     const auto standing = std::ranges::find_if(
-        living, [&](const LivingInstance& each) { return MayHaveMajority(each, name); });
+        living, [&](const LivingInstance& each) { return MayHaveMajority(survey_, name, each); });
     if (standing != living.end() && !HasMostDirectories(*standing))
       return {ErrorCode::kUnavailable,
               name + " has lost most of its voters, but one still knows a leader"};
+    const bool can_use_survivor =
+        !backup.is_named && standing == living.end() && !SurvivorsOf(survey_, name).empty();
+    if (backup.file && !backup.file->trouble.ok() && !can_use_survivor) return backup.file->trouble;
+    if (!backup.file && !can_use_survivor && standing == living.end())
+      return {ErrorCode::kNotFound, name + " has no backup, and no host has a replica of it"};
     if (living.size() == 1 && !living.front().hosts.empty() &&
         IsMadeOf(survey_, name, living.front(), backup)) {
-      if (GoOnWith(name, {living.front().key.epoch, backup.checksum})) return Status::Ok();
+      if (GoOnWith(name, {living.front().key.epoch, backup.file->facts.checksum}))
+        return Status::Ok();
       if (standing != living.end()) return Keep(name);
     }
     if (wish_.groups.empty() && IsDeleted(survey_, name)) {
@@ -111,7 +135,8 @@ class RestorePlanner {
                                         "have been made in its place. To give it up, first "
                                         "`quoratectl delete " +
                                         name + " --instance " + ShortText(standing->key) + "`"};
-    if (wish_.groups.empty()) return Keep(name);
+    if (wish_.groups.empty() || HasTakenPlaceOf(survey_, name, *standing, backup))
+      return Keep(name);
     return {ErrorCode::kConflict, name +
                                       " is not lost. To go back to the backup, first "
                                       "`quoratectl delete " +
@@ -123,12 +148,6 @@ class RestorePlanner {
   Status Keep(const std::string& name) {
     plan_.kept.push_back(name);
     return Status::Ok();
-  }
-
-  [[nodiscard]] bool IsInterruptedRestore(const std::string& name, const LivingInstance& instance,
-                                          const BackupToRestore& backup) const {
-    return !instance.hosts.empty() && IsMadeOf(survey_, name, instance, backup) &&
-           !IsFounded(survey_.groups.at(name).members);
   }
 
   // A restore that was interrupted keeps its founders.
@@ -145,38 +164,19 @@ class RestorePlanner {
                  const BackupToRestore& backup) {
     if (Status starts = CheckNoneStarts(survey_, name); !starts.ok()) return starts;
     if (Status can = CheckCanEnd(survey_, name); !can.ok()) return can;
-    for (const LivingInstance& each : living) {
-      if (wish_.accepts_loss || IsInterruptedRestore(name, each, backup)) continue;
-      if (Status kept = CheckNoneIsNewer(name, each, backup); !kept.ok()) return kept;
-    }
-    const Result<std::uint64_t> epoch = EpochFor(name, backup);
-    if (!epoch) return epoch.error();
-    const std::size_t before = backup.homes.empty() ? Placement{}.replicas : backup.homes.size();
+    const std::vector<std::string> homes =
+        backup.homes.empty() ? HomesOf(survey_, name) : backup.homes;
+    const std::size_t before = homes.empty() ? Placement{}.replicas : homes.size();
     auto founders = placer_.Place(name, wish_.replicas != 0 ? wish_.replicas : before,
-                                  {.preferred = backup.homes, .needs_register = true});
+                                  {.preferred = homes, .needs_register = true});
     if (!founders) return founders.error().Annotate(name);
-    plan_.groups.push_back({name, *std::move(founders), {*epoch, backup.checksum}});
+    plan_.groups.push_back({name, *std::move(founders)});
     Register& ending = plan_.endings[name];
     for (LivingInstance each : living) {
       each.record.fate = Fate::kReplaced;
       ending.Note(name, each.key, each.record);
     }
     return Status::Ok();
-  }
-
-  [[nodiscard]] Result<std::uint64_t> EpochFor(const std::string& name,
-                                               const BackupToRestore& backup) const {
-    const std::uint64_t last =
-        std::max(LastEpochOf(survey_, name), backup.last_index.value() / FirstOfEpoch(1));
-    const std::uint64_t now = EpochOfToday();
-    if (wish_.epoch == 0 && last < std::min(now + kEpochAheadMax, kEpochMax))
-      return std::max(now, last + 1);
-    if (wish_.epoch > last && wish_.epoch <= kEpochMax) return wish_.epoch;
-    return Status(
-        ErrorCode::kConflict,
-        name + " has had epoch " + std::to_string(last) + ", and needs a higher one. " +
-            (wish_.epoch == 0 ? "This machine's clock is behind that: set it, or give --epoch"
-                              : "Leave out --epoch to take the time of day"));
   }
 
   const Survey& survey_;
@@ -186,6 +186,53 @@ class RestorePlanner {
 };
 
 }  // namespace
+
+std::vector<Survivor> SurvivorsOf(const Survey& survey, const std::string& name) {
+  std::vector<LivingInstance> lost = LivingInstancesOf(survey, name);
+  const bool was_interrupted = lost.empty();
+  if (was_interrupted) lost = ReplacedInstancesOf(survey, name);
+  std::vector<Survivor> survivors;
+  for (const HostInfo& host : survey.hosts) {
+    const ReplicaInfo* const replica = host.ReplicaOf(name);
+    const bool has_set_aside = was_interrupted && std::ranges::count(host.set_aside, name) > 0;
+    const auto found = std::ranges::find_if(lost, [&](const LivingInstance& each) {
+      if (replica == nullptr) return has_set_aside;
+      return replica->instance.genesis == GenesisDigest{} || MayBeSame(replica->instance, each.key);
+    });
+    if (found != lost.end() && !host.is_retired) survivors.push_back({&host, found->key});
+  }
+  return survivors;
+}
+
+std::vector<std::string> LostGroupsWithSurvivors(const Survey& survey) {
+  std::set<std::string> names;
+  for (const auto& [name, instances] : survey.known.groups()) names.insert(name);
+  for (const auto& [name, group] : survey.groups)
+    if (IsRestored(group.members.founders)) names.insert(name);  // it may not be founded yet
+  std::erase_if(names, [&](const std::string& name) {
+    const auto stands = [&](const LivingInstance& each) {
+      return HasMostDirectories(each) && !IsHalfRestored(survey, name, each);
+    };
+    return std::ranges::any_of(LivingInstancesOf(survey, name), stands) ||
+           SurvivorsOf(survey, name).empty();
+  });
+  return {names.begin(), names.end()};
+}
+
+Result<std::uint64_t> EpochOfRestore(const Survey& survey, const std::string& name,
+                                     CommandIndex last_index, const Restoration& wish) {
+  const std::uint64_t last =
+      std::max(LastEpochOf(survey, name), last_index.value() / FirstOfEpoch(1));
+  const std::uint64_t now = EpochOfToday();
+  if (wish.epoch == 0 && last < std::min(now + kEpochAheadMax, kEpochMax))
+    return std::max(now, last + 1);
+  if (wish.epoch > last && wish.epoch <= kEpochMax) return wish.epoch;
+  return Status(
+      ErrorCode::kConflict,
+      name + " has had epoch " + std::to_string(last) + ", and needs a higher one. " +
+          (wish.epoch == 0 ? "This machine's clock is behind that: set it, or give --epoch"
+                           : "Leave out --epoch to take the time of day"));
+}
 
 Result<RestorePlan> PlanRestore(const Survey& survey,
                                 const std::map<std::string, BackupToRestore>& backups,

@@ -6,20 +6,31 @@
 #include <string>
 #include <vector>
 
+#include "net/service/admin/state_facts.h"
 #include "net/service/fleet/creation_plan.h"
 
 namespace paxos::service::detail {
 
-// A backup whose file is whole.
+// What the backups have of one group.
 struct BackupToRestore {
-  std::string file{};
-  std::uint32_t checksum = 0;
-  CommandIndex last_index{};
+  std::optional<StateCandidate> file{};   // none: the group has no backup
+  bool is_named = false;                  // the operator has chosen this file
   std::optional<InstanceKey> instance{};  // none: no list says whose it is
   std::vector<std::string> homes{};       // where that instance was
 };
 
+// A host that may have a directory of a lost group.
+struct Survivor {
+  const HostInfo* host = nullptr;
+  InstanceKey instance{};
+};
+// Those with a replica, and after an interrupted restore those that have set theirs aside.
+std::vector<Survivor> SurvivorsOf(const Survey& survey, const std::string& name);
+// The groups that have no majority of directories, but a survivor.
+std::vector<std::string> LostGroupsWithSurvivors(const Survey& survey);
+
 struct RestorePlan {
+  // Those with an entry in `endings` have no origin yet, since their states are still to be chosen.
   std::vector<NewGroup> groups{};
   std::map<std::string, Register> endings{};  // by group: the instances that it replaces
   std::vector<std::string> kept{};            // groups that are not lost
@@ -31,5 +42,9 @@ struct RestorePlan {
 Result<RestorePlan> PlanRestore(const Survey& survey,
                                 const std::map<std::string, BackupToRestore>& backups,
                                 const Restoration& wish);
+
+// In which a group begins whose state ends at `last_index`.
+Result<std::uint64_t> EpochOfRestore(const Survey& survey, const std::string& name,
+                                     CommandIndex last_index, const Restoration& wish);
 
 }  // namespace paxos::service::detail

@@ -97,6 +97,15 @@ Result<std::vector<std::string>> HostDirectory::List() const {
   return names;
 }
 
+Result<std::vector<std::string>> HostDirectory::ListSetAside(const std::string& group) const {
+  Result<std::vector<std::string>> numbers = storage::ListDirectory(AsideOf(group));
+  if (!numbers) return numbers;
+  std::ranges::sort(*numbers, std::greater(),
+                    [](const std::string& number) { return std::pair(number.size(), number); });
+  for (std::string& each : *numbers) each.insert(0, AsideOf(group) + "/");
+  return numbers;
+}
+
 Status HostDirectory::CheckNeverDeleted(const std::string& group) const {
   const Result<bool> was_deleted = storage::Exists(TombstoneOf(group));
   if (!was_deleted) return was_deleted.error();

@@ -2,7 +2,7 @@
 //
 //   groups/NAME/    the data directory of a Service
 //   deleted/NAME/   empty: the group has had a directory here, and must not be founded again [N1]
-//   removed/NAME/N/ a data directory that was set aside. Nothing reads it again
+//   removed/NAME/N/ a data directory that was set aside. Only an interrupted restore reads it
 //   register        what the fleet should have (host_register.h)
 //   in-use          empty: the last group to leave had ended, so the host is not drained
 //   incoming/       backups that are being restored, and foundings that are undone. A start empties
@@ -41,7 +41,13 @@ class HostDirectory {
   [[nodiscard]] std::string IncomingPathOf(const std::string& group) const {
     return path_ + "/incoming/" + group;
   }
+  // No group's name begins with a dot.
+  [[nodiscard]] std::string SalvagedPathOf(const std::string& group) const {
+    return IncomingPathOf(".." + group);
+  }
   [[nodiscard]] Result<std::vector<std::string>> List() const;
+  // The paths of the group's directories that were set aside, the last one first.
+  [[nodiscard]] Result<std::vector<std::string>> ListSetAside(const std::string& group) const;
   [[nodiscard]] Status CheckNeverDeleted(const std::string& group) const;
   Status Delete(const std::string& group);
   // As Delete, but it keeps the files. Ok if the group has no directory.

@@ -179,7 +179,7 @@ void HostPort::Exchange(Visitor& visitor, const ExchangeRegisters& request) {
     return visitor.Answer(Status::Ok(),
                           {.register_digest = after->digest, .has_listened = has_listened_},
                           std::move(known));
-  host_.known.Save(AnswerLater(visitor, std::move(known)));
+  host_.known.Save(AnswerLater(visitor, std::make_shared<std::string>(std::move(known))));
 }
 
 void HostPort::Claim(Visitor& visitor, const ClaimHost& claim) {
@@ -204,15 +204,21 @@ void HostPort::Order(Visitor& visitor, const std::string& group, const Body& bod
     // A tool that is killed and run again must see what its first run has ordered.
     host_.groups.Expect(group);
   }
-  supervisor_->Post(
-      group, [body](SupervisedGroup& one) { return one.Obey(body); }, AnswerLater(visitor));
+  const auto got = std::make_shared<std::string>();
+  const auto obey = [body, got](SupervisedGroup& one) {
+    if constexpr (requires { one.Obey(body, *got); })
+      return one.Obey(body, *got);
+    else
+      return one.Obey(body);
+  };
+  supervisor_->Post(group, obey, AnswerLater(visitor, got));
 }
 
 std::function<void(const Status&)> HostPort::AnswerLater(const Visitor& visitor,
-                                                         std::string known) {
+                                                         std::shared_ptr<const std::string> known) {
   return [this, from = visitor.id(), known = std::move(known)](const Status& outcome) {
     loop_.Post([this, from, outcome, known] {
-      if (auto* still = listener_.Find<Visitor>(from)) still->Answer(outcome, {}, known);
+      if (auto* still = listener_.Find<Visitor>(from)) still->Answer(outcome, {}, *known);
     });
   };
 }

@@ -29,8 +29,9 @@ class HostPort {
   void Claim(Visitor& visitor, const ClaimHost& claim);
   template <class Body>
   void Order(Visitor& visitor, const std::string& group, const Body& body);
-  // For another thread.
-  std::function<void(const Status&)> AnswerLater(const Visitor& visitor, std::string known = {});
+  // For another thread, which may fill `known` until it calls the result.
+  std::function<void(const Status&)> AnswerLater(const Visitor& visitor,
+                                                 std::shared_ptr<const std::string> known);
 
   net::detail::Loop& loop_;
   const Launcher::Parts& host_;

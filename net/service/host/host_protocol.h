@@ -101,7 +101,7 @@ struct Readdress {
   friend PAXOS_SERIALIZE(Readdress, moved);
 };
 
-// ---- Hosts of release 0.6 refuse this.
+// ---- Hosts of release 0.6 refuse these, with kInvalidArgument.
 // kNotFound: since its start, the host has seen no certificate with that name.
 struct HasSeenName {
   std::string name{};
@@ -109,11 +109,33 @@ struct HasSeenName {
   friend PAXOS_SERIALIZE(HasSeenName, name, is_host);
 };
 
+// Writes the state of its replica of that instance as a backup, and gets its encoded StateFacts.
+// A replica that runs is restarted for that, and one that serves is refused. If the host has none,
+// it takes the last one that it has set aside. kNotFound: there is no state.
+struct SalvageReplica {
+  std::uint64_t token = 0;
+  InstanceKey instance{};
+  friend PAXOS_SERIALIZE(SalvageReplica, token, instance);
+};
+
+// Gets kBackupPartBytes of that backup, or fewer at its end.
+struct ReadSalvaged {
+  std::uint64_t token = 0;
+  std::uint64_t offset = 0;
+  friend PAXOS_SERIALIZE(ReadSalvaged, token, offset);
+};
+inline constexpr std::size_t kBackupPartBytes = std::size_t{1} << 20;
+
+struct EraseSalvaged {
+  std::uint64_t token = 0;
+  friend PAXOS_SERIALIZE(EraseSalvaged, token);
+};
+
 struct HostRequest {
   std::string group{};
   std::variant<DescribeHost, FoundReplica, JoinReplica, SetReplicaAside, EraseSetAside,
                ExchangeRegisters, ClaimHost, SendBackup, FoundInstance, UndoFounding, Readdress,
-               HasSeenName>
+               HasSeenName, SalvageReplica, ReadSalvaged, EraseSalvaged>
       body{};
   friend PAXOS_SERIALIZE(HostRequest, group, body);
 };
@@ -122,7 +144,7 @@ struct HostResponse {
   ErrorCode code = ErrorCode::kOk;
   std::string message{};
   HostInfo host{};
-  std::string known{};  // an encoded Register
+  std::string known{};  // an encoded Register, or what else the request gets
   template <class Archive>
   friend void serialize(Archive& ar, HostResponse& r, unsigned version) {
     ar& Named("code", r.code) & Named("message", r.message) & Named("host", r.host);

@@ -240,6 +240,21 @@ Status SupervisedGroup::Obey(const UndoFounding& order) {
   return status;
 }
 
+// The restore may yet be refused, so the replica runs again afterwards.
+Status SupervisedGroup::Obey(const SalvageReplica& order, std::string& facts) try {
+  const std::optional<ReplicaInfo> own = host().groups.Describe(name_);
+  if (own && paxos::detail::IsAtWork(own->verdict))
+    return {ErrorCode::kUnavailable, "its server on this host still serves"};
+  const bool has_run = service() != nullptr;
+  Status stopped = DropService();
+  if (has_run) Later(stopped.ok() ? Duration{} : kRestartPauseMin, &SupervisedGroup::Start);
+  if (!stopped.ok()) return stopped;
+  return salvaged_.Write(
+      order.instance, GivenOptions(), [this] { return MakeMachine(); }, facts);
+} catch (...) {
+  return StatusOfException();
+}
+
 Status SupervisedGroup::Obey(const Readdress& order) {
   for (const std::string& text : order.moved)
     if (const Result<MemberInfo> server = ParseServer(text); !server) return server.error();

@@ -15,6 +15,7 @@
 #include "net/service/host/host_protocol.h"
 #include "net/service/host/incoming_backup.h"
 #include "net/service/host/launcher.h"
+#include "net/service/host/salvaged_replica.h"
 #include "net/service/server/setup.h"
 
 namespace paxos::service::detail {
@@ -46,6 +47,14 @@ class SupervisedGroup {
   Status Obey(const FoundInstance& order);
   Status Obey(const UndoFounding& order);
   Status Obey(const Readdress& order);
+  Status Obey(const SalvageReplica& order, std::string& facts);
+  Status Obey(const ReadSalvaged& order, std::string& part) {
+    return salvaged_.Read(order.offset, part);
+  }
+  Status Obey(const EraseSalvaged& /*order*/) {
+    salvaged_.Erase();
+    return Status::Ok();
+  }
   // Says whether the register has ended the instance that this host has.
   bool SetAsideIfEnded();
 
@@ -80,6 +89,7 @@ class SupervisedGroup {
   // Callbacks hold it weakly, since the program may keep a Service beyond its host.
   const std::shared_ptr<storage::Worker> worker_;
   IncomingBackup backup_;
+  const SalvagedReplica salvaged_{name_, launcher_};
   std::vector<std::string> moved_;  // by a Readdress
   NodeId founded_{};                // the founder that this process has made
   std::uint64_t life_ = 0;          // grows when what was planned no longer applies

@@ -12,6 +12,7 @@
 #include "storage/seal.h"
 #include "test_paths.h"
 #include "tests/net/service/fleet.h"
+#include "tests/net/service/notebooks.h"
 
 namespace paxos::service::restore_test {
 namespace {
@@ -75,6 +76,35 @@ class RestoreTest : public FleetTest {
     connection.Send(FrameType::kClientRequest, 0, SessionRequest{RequestId{1}, body});
     runtime.RunUntil([&] { return events.answer.has_value(); }, kPatience);
     return events.answer.value_or(Refused{"no answer"});
+  }
+  // The backup has a count of 0. Only a is left of the group, and has counted to 1.
+  void LeaveNewerReplica() {
+    Create({"one"}, "abc");
+    BackUp();
+    CountAndLoseMajority("one");
+  }
+  void CountAndLoseMajority(const std::string& group) {
+    Count(group);
+    ASSERT_TRUE(Eventually([&] {
+      const auto applied = [&](char host) {
+        return HostOf(host).ServiceOf(group)->status().applied_index;
+      };
+      return applied('a') >= std::max(applied('b'), applied('c'));
+    }));
+    Lose("bc", "/groups/" + group);
+    ASSERT_TRUE(Becomes('a', group, ServerState::kWaiting));
+  }
+  // What a restore has done once it has ended the old instance.
+  void EndAsReplaced(const std::string& group) {
+    const Survey survey = *Admin()->TakeSurvey();
+    detail::Register news;
+    for (auto [key, record] : survey.known.InstancesOf(group)) {
+      record.fate = detail::Fate::kReplaced;
+      news.Note(group, key, record);
+    }
+    for (const char host : {'a', 'b', 'c'})
+      ASSERT_TRUE(detail::HostLink(ClientAddress(host), nullptr, kPatience).Exchange(news, {}));
+    ASSERT_TRUE(Eventually([&] { return HostOf('a').verdicts().empty(); }));
   }
   void UseTls() { has_tls_ = has_host_certificates_ = true; }
 };
@@ -221,19 +251,135 @@ TEST_F(RestoreTest, ACopyLeavesTheFleetOfItsBackupAlone) {
   EXPECT_EQ(CountAt("abcd", "one"), "3");
 }
 
-TEST_F(RestoreTest, AReplicaThatIsNewerThanTheBackupIsGivenUpOnlyOnRequest) {
+TEST_F(RestoreTest, AReplicaThatIsNewerThanTheBackupIsTaken) {
+  UseTls();
+  LeaveNewerReplica();
+  EXPECT_EQ(Admin()->Restore({Backups()}).value_or(Names{}), Names{"one"}) << lines_.text();
+  EXPECT_TRUE(Says(lines_.text(), "one is restored from the replica on host a"));
+  EXPECT_EQ(Count("one"), "2");
+  EXPECT_TRUE(fs::is_empty(DataOf('a') + "/incoming"));
+  EXPECT_EQ(Admin()->Restore({Backups(), {"one"}}).value_or(Names{"failed"}), Names{});
+  for (const char* count : {"4", "6"}) {  // the backup is of an ever earlier instance
+    CountAndLoseMajority("one");
+    EXPECT_EQ(MessageOf(Admin()->Restore({Backups()})), "no error");
+    EXPECT_EQ(Count("one"), count);
+  }
+}
+
+TEST_F(RestoreTest, ABackupThatIsNewerThanTheReplicaIsTaken) {
+  Create({"one"}, "abc");
+  StopHost('a');
+  EXPECT_EQ(CountAt("bc", "one"), "1");
+  BackUp();
+  Lose("bc");
+  HostOf('a');
+  EXPECT_EQ(MessageOf(Admin()->Restore({Backups()})), "no error");
+  EXPECT_TRUE(Says(lines_.text(), "the replica on host a is passed over"));
+  EXPECT_EQ(Count("one"), "2");
+}
+
+TEST_F(RestoreTest, AGroupWithoutABackupComesBackFromItsReplica) {
   Create({"one"}, "abc");
   BackUp();
+  Create({"two"}, "abc");
+  CountAndLoseMajority("two");
+  EXPECT_EQ(Admin()->Restore({Backups()}).value_or(Names{}), Names{"two"});
+  CountAndLoseMajority("two");
+  EXPECT_EQ(Admin()->Restore({}).value_or(Names{}), Names{"two"});
+  EXPECT_EQ(Count("two") + MembersOf("two"), "3abc");
+  EXPECT_TRUE(Says(MessageOf(Admin()->Restore({Backups(), {"tow"}})), "tow has no backup"));
+}
+
+TEST_F(RestoreTest, AStateOfSeveralPartsIsHandedOver) {
+  host_options_.make_machine = [](const std::string& /*group*/) { return MakeNotebook("disk"); };
+  Create({"one"}, "abc");
+  const auto client = *Client::Make(ClientFor("one"));
+  const std::string letters = "ABCDEFGHIJKL";
+  for (const char letter : letters) ASSERT_TRUE(client->Call(std::string(100'000, letter)).get());
+  CountAndLoseMajority("one");
+  EXPECT_EQ(MessageOf(Admin()->Restore({})), "no error");
+  EXPECT_EQ(*(*Client::Make(ClientFor("one")))->Ask("").get(), letters + "a");
+}
+
+TEST_F(RestoreTest, ANamedFileWinsOverANewerReplica) {
+  LeaveNewerReplica();
+  EXPECT_EQ(MessageOf(Admin()->Restore({Backups() + "/one.backup"})), "no error");
+  EXPECT_TRUE(Says(lines_.text(), "the replica on host a may have later calls"));
   EXPECT_EQ(Count("one"), "1");
-  const CommandIndex saved = CheckBackup(Backups() + "/one.backup")->last_index;
-  ASSERT_TRUE(
-      Eventually([&] { return HostOf('a').ServiceOf("one")->status().applied_index > saved; }));
-  Lose("bc");
-  ASSERT_TRUE(Becomes('a', "one", ServerState::kWaiting));
-  EXPECT_TRUE(Says(MessageOf(Admin()->Restore({Backups()})), "on host a has applied command"));
+}
+
+TEST_F(RestoreTest, ADifferingReplicaIsNeverTakenAndIsGivenUpOnlyOnRequest) {
+  LeaveNewerReplica();
+  std::ofstream(DataOf('a') + "/groups/one/differs") << "";
+  EXPECT_TRUE(Says(MessageOf(Admin()->Restore({Backups()})), "its state has differed"));
   EXPECT_FALSE(Has("host-a/removed"));
+  EXPECT_TRUE(Eventually([&] { return HostOf('a').ServiceOf("one") != nullptr; }));
   EXPECT_EQ(MessageOf(Admin()->Restore({.path = Backups(), .accepts_loss = true})), "no error");
   EXPECT_EQ(Count("one"), "1");
+}
+
+TEST_F(RestoreTest, AReplicaThatCannotBeReadIsGivenUpOnlyOnRequest) {
+  LeaveNewerReplica();
+  StopHost('a');
+  for (const char* part : {"db", "snapshots", "service"})
+    fs::remove_all(DataOf('a') + "/groups/one/" + part);
+  ASSERT_TRUE(Becomes('a', "one", ServerState::kFailed));
+  EXPECT_TRUE(Says(MessageOf(Admin()->Restore({Backups()})), "host a may have had later calls"));
+  EXPECT_EQ(MessageOf(Admin()->Restore({.path = Backups(), .accepts_loss = true})), "no error");
+  EXPECT_EQ(Count("one"), "1");
+}
+
+TEST_F(RestoreTest, ADeletedGroupsReplicaIsNeverTaken) {
+  LeaveNewerReplica();
+  ASSERT_EQ(*Admin()->Delete({"one"}), Names{"one"});
+  EXPECT_EQ(*Admin()->Restore({}), Names{});
+  EXPECT_EQ(MessageOf(Admin()->Restore({Backups(), {"one"}})), "no error");
+  EXPECT_EQ(Count("one"), "1");
+}
+
+TEST_F(RestoreTest, ABackupOfAnotherGroupOfThatNameIsRefusedBesideAReplica) {
+  Create({"one"}, "abc");
+  BackUp();
+  fs::remove(Backups() + "/groups.list");
+  Lose("abc");
+  Create({"one"}, "abc");
+  CountAndLoseMajority("one");
+  EXPECT_TRUE(Says(MessageOf(Admin()->Restore({.path = Backups(), .accepts_loss = true})),
+                   "are of different clusters"));
+  EXPECT_FALSE(Has("host-a/removed"));
+}
+
+TEST_F(RestoreTest, AnInterruptedRestoreFindsTheReplicaThatItHasSetAside) {
+  LeaveNewerReplica();
+  EndAsReplaced("one");
+  EXPECT_EQ(MessageOf(Admin()->Restore({Backups()})), "no error");
+  EXPECT_EQ(Count("one"), "2");
+}
+
+TEST_F(RestoreTest, AnInterruptedFoundingWithAReplicasStateKeepsThatState) {
+  LeaveNewerReplica();
+  EndAsReplaced("one");
+  const std::string file = folder_ / "salvaged";
+  const auto saved = Salvage({.directory = DataOf('a') + "/removed/one/1"}, file,
+                             [] { return std::make_unique<Tally>(); });
+  const std::string& tag = saved->backup.tag;
+  const detail::Origin origin{7, std::stoul(tag.substr(tag.rfind('-') + 1))};
+  for (const char host : {'b', 'c'}) {
+    ASSERT_TRUE(Tell(host, {.body = detail::ClaimHost{1}}));
+    ASSERT_TRUE(Tell(host, {"one", detail::SendBackup{1, 0, *storage::ReadFile(file), true}}));
+    ASSERT_TRUE(Tell(
+        host, {"one", detail::FoundInstance{1, {Server('a'), Server('b'), Server('c')}, origin}}));
+  }
+  EXPECT_EQ(MessageOf(Admin()->Restore({Backups()})), "no error");
+  EXPECT_EQ(Count("one") + MembersOf("one"), "2abc");
+}
+
+TEST_F(RestoreTest, AHostStopsNoReplicaThatServesInOrderToSalvageIt) {
+  Create({"one"}, "a");
+  const detail::SalvageReplica order{1, Admin()->TakeSurvey()->groups.at("one").instance};
+  EXPECT_TRUE(Says(MessageOf(Tell('a', {"one", order})), "repeat this one"));
+  ASSERT_TRUE(Tell('a', {.body = detail::ClaimHost{1}}));
+  EXPECT_TRUE(Says(MessageOf(Tell('a', {"one", order})), "still serves"));
 }
 
 TEST_F(RestoreTest, AMinorityIsSetAsideAndAMajorityIsNeverReplaced) {
