@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "paxos/session/founding.h"
+
 namespace paxos::detail {
 namespace {
 
@@ -38,8 +40,9 @@ void Subscriptions::OnRequest(Instant now, const Asker& asker, ReadEmitted read)
   now_ = now;
   calls_.Read(now, asker, [this, read = std::move(read)](const Asker& to) mutable {
     const Numbering numbering = calls_.sessions().terms().numbering();
-    if (numbering.first != 0 && numbering.instance != calls_.node().replica().instance())
-      return tell_(to, RetryReason::kOverloaded);  // it is still the backup's
+    const Replica& replica = calls_.node().replica();
+    if ((numbering.first != 0 || BeginsWithBackup(replica)) && AwaitsNumbering(replica, numbering))
+      return tell_(to, RetryReason::kOverloaded);  // it would repeat the old cluster's positions
     const auto after = read.is_from_now ? EndOf(calls_.applied()) : numbering.Own(read.after);
     if (!after)
       return tell_(to, QuestionAnswered{Encode(EmittedPage{{}, read.after, false, true})});

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "paxos/codec/crc32c.h"
+#include "paxos/session/founding.h"
 
 namespace paxos::detail {
 namespace {
@@ -101,14 +102,11 @@ Agreement TermsKeeper::FirstAgreement(CommandIndex applied) const {
   return NextAgreement({.sessions = own_.sessions});
 }
 
-// A log that begins with a backup has that as its snapshot of slot 1.
 Numbering TermsKeeper::NumberingAfter(const Numbering& earlier, CommandIndex applied) const {
   const Replica& replica = node_.replica();
   Numbering next{replica.instance(), FirstNumberAt(own_.clock(), earlier.first)};
-  const SnapshotInfo& snapshot = replica.compaction().newest();
-  const bool is_unused =
-      is_founding_ && snapshot.mark <= Slot{1} && snapshot.position.last_index == applied;
-  if (is_unused || earlier.instance != InstanceId{}) next.last_inherited = applied;
+  const bool is_restored = earlier.first != 0 || BeginsWithBackup(replica);
+  if (is_restored || (is_founding_ && applied == CommandIndex{})) next.last_inherited = applied;
   return next;
 }
 
@@ -141,12 +139,16 @@ bool TermsKeeper::HasOlderMember() const {
 // A cluster is new, or newly restored, if this process has found its log without an id [N3].
 void TermsKeeper::FollowFounding(Instant now, const Terms& terms) {
   const Replica& replica = node_.replica();
-  if (!founding_end_) founding_end_ = replica.instance() == InstanceId{} ? kNever : now;
+  if (!founding_end_) {
+    const bool is_new =
+        replica.instance() == InstanceId{} || AwaitsNumbering(replica, terms.numbering());
+    founding_end_ = is_new ? kNever : now;
+  }
   if (founding_end_ == kNever && (replica.IsLeading() || replica.leader_hint()))
     founding_end_ = now + kTimeoutsOfFounding * replica.options().election_timeout_max;
   const bool has_its_level = holds_level_ || levels().machine >= replica.options().levels.machine;
   const bool is_done = terms.agreement && levels().core >= kTermsLevel && has_its_level &&
-                       terms.numbering().instance == replica.instance();
+                       !AwaitsNumbering(replica, terms.numbering());
   is_founding_ = !is_done && !HasOlderMember() && now < *founding_end_;
 }
 

@@ -24,6 +24,7 @@ struct AwaitedCall {
   Duration limit{};
   bool is_withdrawn_when_late = false;
   bool is_cancelled = false;
+  bool reads_events = false;
   bool is_of_another_cluster = false;  // see OnOtherCluster
   Instant give_up_at = kNever;         // if its withdrawal is not confirmed by then
 };

@@ -131,6 +131,7 @@ CallId Caller::AskForEvents(const ReadEmitted& read, std::optional<Duration> lim
                             Callback<std::string> on_end) {
   const CallId id = Send(net::Now(), Encode(Inquiry{read}), Kind::kQuestion,
                          limit.value_or(options_.timeout), std::move(on_end));
+  if (!is_closed_) awaited_.find(id)->second.reads_events = true;
   SetShapes(id, shapes_of_program_);
   return id;
 }
@@ -227,7 +228,7 @@ void Caller::Close(std::function<void()> then) {
 Instant Caller::OnTurn(Instant now) {
   answered_at_.reset();
   AskWhatIsDue(now);
-  if (guard_.has_error() && !is_closed_) EndAll();
+  if (guard_.has_error() && !is_closed_) EndAll(now);
   calls_.AdvanceAndSend(now, [this](RequestId id, const auto& body) {
     if (const auto notice = announcer_.BeforeSending(CallId(id.value()), body))
       connection_.Send(detail::kShapesRequest, Question{Encode(*notice)});
@@ -343,15 +344,21 @@ Status Caller::OnInstance(const SessionAnswer& notice) {
   return Status::Ok();
 }
 
-// What was asked of one cluster is not asked of another. The error waits for a request.
-void Caller::EndAll() {
-  calls_.OnOtherCluster();
+// What was asked of one cluster is not asked of another. The error waits for a request. A
+// subscription notices a successor by itself, and must not use up the error of the client's calls.
+void Caller::EndAll(Instant now) {
   AskWhatIsDue(kNever);
-  if (awaited_.begin() == awaited_.end()) return;
+  const auto ends = [spares_events = guard_.has_successor()](const auto& each) {
+    return !(spares_events && each.second.reads_events);
+  };
+  const bool has_requests = std::ranges::any_of(awaited_, ends);
+  if (has_requests || calls_.validity().state(now) != SessionState::kSafe) calls_.OnOtherCluster();
+  if (!has_requests) return;
   errors_.OnOtherCluster(guard_.TakeError());
-  for (auto& [id, awaited] : awaited_) {
-    awaited.is_of_another_cluster = true;
-    calls_.StopAsking(id);
+  for (auto& each : awaited_) {
+    if (!ends(each)) continue;
+    each.second.is_of_another_cluster = true;
+    calls_.StopAsking(each.first);
   }
 }
 

@@ -112,7 +112,7 @@ class Caller final : private net::TurnHandler {
   void OnAccepted(paxos::detail::ServerKind server);
   Status CheckEpoch(std::string_view members_report);
   Status OnInstance(const SessionAnswer& notice);
-  void EndAll();
+  void EndAll(Instant now);
   Status OnResponse(std::string_view payload);
   void Lose(const Status& why);
 

@@ -37,6 +37,7 @@ Status InstanceGuard::OnStranger(const std::string& endpoint) {
 }
 
 Status InstanceGuard::TakeError() {
+  strangers_.clear();
   const std::string stranger = std::exchange(dead_end_, {});
   if (!std::exchange(has_successor_, false)) return ErrorOfStranger(stranger);
   return {ErrorCode::kForeign,

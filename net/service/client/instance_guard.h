@@ -28,6 +28,7 @@ class InstanceGuard {
 
   // If the client has requests, all of them must end with this error.
   [[nodiscard]] bool has_error() const { return has_successor_ || !dead_end_.empty(); }
+  [[nodiscard]] bool has_successor() const { return has_successor_; }
   Status TakeError();
 
  private:

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "net/service/epoch.h"
+#include "paxos/session/founding.h"
 #include "paxos/session/server.h"
 #include "quorate/options.h"
 
@@ -40,7 +41,7 @@ class LeadReporter {
     WithdrawFence();
     if (!calls_.IsEstablished()) return;
     const paxos::detail::Numbering numbering = calls_.sessions().terms().numbering();
-    if (!IsInForce(numbering)) return;
+    if (paxos::detail::AwaitsNumbering(replica(), numbering)) return;
     ballot_ = replica().proposer().ballot();
     has_fence_ = true;
     const std::uint64_t epoch = EpochOf(replica().options().membership.voters());
@@ -50,13 +51,6 @@ class LeadReporter {
 
  private:
   [[nodiscard]] const Replica& replica() const { return calls_.node().replica(); }
-  // [N3] A log that was never raised is new, and gets its numbering once all founders are up. One
-  // with older members goes on without.
-  [[nodiscard]] bool IsInForce(const paxos::detail::Numbering& numbering) const {
-    const std::uint32_t level = replica().learner().position().levels.core;
-    if (level < kTermsLevel) return level > kSnapshotLevel;
-    return numbering.first != 0 && numbering.instance == replica().instance();
-  }
 
   const SessionServer& calls_;
   const decltype(ServiceOptions::on_lead) on_lead_;
