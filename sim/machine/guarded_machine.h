@@ -60,8 +60,9 @@ class GuardedMachine final : public ServiceMachine, private DiskState {
     return Use().NeedsUsers(levels);
   }
   [[nodiscard]] std::string Shapes() const override { return Use().Shapes(); }
+  // By its contract it may run beside a slice, as when a snapshot is loaded.
   [[nodiscard]] Status CheckShapes(std::string_view agreed) const override {
-    return Use().CheckShapes(agreed);
+    return real_.CheckShapes(agreed);
   }
   void UseShapes(std::string_view agreed) override { Use().UseShapes(agreed); }
   void OnNewShapes(std::string_view agreed) override { Use().OnNewShapes(agreed); }
