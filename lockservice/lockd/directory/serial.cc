@@ -103,8 +103,17 @@ std::uint32_t ProvideSerial(const std::string& directory) {
 // A directory that is a disk already is refused by whoever would make it.
 Status CheckIsFirstDisk(const std::string& cluster_file, const NewDisk& disk,
                         const std::string& directory) {
+  if (paxos::storage::Exists(directory + "/identity").value_or(false)) return Status::Ok();
   const std::optional<DiskNote> note = ReadDiskNote(cluster_file, disk.identity.node);
-  if (!note || paxos::storage::Exists(directory + "/identity").value_or(false)) return Status::Ok();
+  if (!note && disk.file.made != 0) return Status::Ok();
+  // [S24] Its founders may be of 0.6, so the log cannot be sure to begin at the clock.
+  if (!note) {
+    return {ErrorCode::kConflict,
+            cluster_file +
+                " is of release 0.6 or earlier, and a new cluster from it could repeat tokens. "
+                "Make a new file with `lockd genesis`. Only if its cluster is being founded just "
+                "now, say --again"};
+  }
   // The note is that of an attempt at this very disk, which ended before its last step.
   if (note->serial != 0 && paxos::storage::detail::IsNearlyMade(directory) &&
       note->serial == ProvideSerial(directory))
