@@ -144,6 +144,9 @@ class Salvager {
       journal_loss_ = "the host's journal has lost votes, so acknowledged commands may be missing";
     const auto share = ReadJournalShare(disk_.directory);
     if (share) share_ = share->value_or(share_);
+    if (storage::detail::HasMissedVotes(share_))
+      journal_loss_ =
+          "the host's journal has lost records, so acknowledged commands may be missing";
     if (share) return Status::Ok();
     if (share.error().code() != ErrorCode::kConflict && !storage::detail::IsDamage(share.error()))
       return share.error();

@@ -173,6 +173,9 @@ TEST_F(HostJournalTest, N1_ASoleVoterDoesNotGoOnWithoutTheJournalsLastRecord) {
     if (path.parent_path().parent_path() == journal_ && bytes.find(call) != std::string::npos)
       storage::spoiling::FlipBit(path, bytes.find(call));
   }
+  *has_it = false;
+  const std::string salvaged = MessageOf(SalvageTo("backup", false));
+  EXPECT_TRUE(*has_it || Says(salvaged, "accepts_loss")) << salvaged;
   for (int starts = 0; starts < 2; ++starts) {
     *has_it = false;
     const std::string outcome = StartAndAdd("one");
