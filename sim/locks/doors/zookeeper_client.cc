@@ -278,7 +278,9 @@ void ZooKeeperClient::Act(Instant now) {
 void ZooKeeperClient::OnReply(Instant now, Code code, Reader& in) {
   const bool is_absent = code == Code::kNoNode;
   if (code == Code::kTryAgain || code == Code::kSystemError) {
-    Then(now, step_ == Step::kDelete || !node_.empty() ? step_ : Step::kBegin);
+    // A list may be the search for a node whose create got no answer.
+    const bool may_have_node = step_ == Step::kDelete || step_ == Step::kList || !node_.empty();
+    Then(now, may_have_node ? step_ : Step::kBegin);
     wakeup_ += options_.think_mean;
     return;
   }
