@@ -140,10 +140,94 @@ bool CallJudge::IsBeyondBackup(CommandIndex index) const {
   });
 }
 
+// ---- disasters ----------------------------------------------------------------------------------
+
+CallJudge::Past CallJudge::PastUpTo(CommandIndex last) const {
+  Past past{{log_.begin(), log_.upper_bound(last)}, times_of_day_};
+  past.times_of_day.ForgetAfter(last);
+  return past;
+}
+
+void CallJudge::OnBackup(const std::string& tag, CommandIndex last) {
+  const os::InKernel in_kernel;
+  files_[tag] = PastUpTo(last);
+}
+
+void CallJudge::OnSalvaging() {
+  const os::InKernel in_kernel;
+  salvaged_.emplace();
+}
+
+void CallJudge::OnSalvaged(const Result<service::BackupInfo>& file) {
+  const os::InKernel in_kernel;
+  Log replayed = std::exchange(salvaged_, std::nullopt).value_or(Log{});
+  if (!file) return;
+  Past& past = files_[file->tag] = PastUpTo(
+      replayed.empty() ? file->last_index : CommandIndex{replayed.begin()->first.value() - 1});
+  past.log.merge(replayed);
+}
+
+void CallJudge::CheckKeeps(const Log& next, Time until) const {
+  for (const auto& [index, command] : log_) {
+    for (const Step& step : command.steps) {
+      if (!step.input.request) continue;
+      const Request& call = requests_.at(*step.input.request);
+      const auto kept = next.find(index);
+      const auto is_it = [&](const Step& each) { return each.input.request == step.input.request; };
+      if (call.answered.value_or(kEndOfTime) < until &&
+          (kept == next.end() || std::ranges::none_of(kept->second.steps, is_it)))
+        return Fail("FORGOT", TextOf(index, step) + " was acknowledged, and is not restored");
+    }
+  }
+}
+
+void CallJudge::OnReplaced(const std::optional<std::string>& tag, Time keeps_until) {
+  const os::InKernel in_kernel;
+  if (tag && !files_.contains(*tag))
+    return Fail("FORGOT", "the state " + *tag + " is that of no backup and no directory");
+  Past past = tag ? files_.at(*tag) : Past{};
+  CheckKeeps(past.log, keeps_until);
+  log_ = std::move(past.log);
+  times_of_day_ = std::move(past.times_of_day);
+  waiting_.clear();
+  acknowledged_ = log_.empty() ? CommandIndex{} : log_.rbegin()->first;
+  for (Request& each : requests_) {
+    if (each.what != Payload::kQuestion) continue;
+    each.answered.reset();
+    each.first = acknowledged_;
+  }
+  last_call_.reset();
+  for (const auto& [index, command] : log_) {
+    for (const Step& step : command.steps) {
+      if (!step.input.request) continue;
+      Request& call = requests_.at(*step.input.request);
+      call.first = index;
+      call.follows = std::exchange(last_call_, step.input.request);
+    }
+  }
+}
+
+std::string CallJudge::CheckFollows(Id call, std::optional<Id> last, Time since) const {
+  const Request& next = requests_.at(call);
+  const bool is_next =
+      last ? next.follows == last : !next.follows || requests_.at(*next.follows).applied <= since;
+  if (is_next) return "";
+  const auto event_of = [this](std::optional<Id> id) {
+    if (!id) return std::string("no event");
+    return fmt::format("the event of call {} (index {})", *id, requests_.at(*id).first.value());
+  };
+  return world_.InGroup(group_) + "a subscriber has had " + event_of(last) + ", and gets " +
+         event_of(call) + ", which follows " + event_of(next.follows);
+}
+
 // ---- copies of the state machine ----------------------------------------------------------------
 
 void CallJudge::OnInput(const ApplyContext& command, std::size_t number, const Input& input) {
   const os::InKernel in_kernel;
+  if (salvaged_) {
+    (*salvaged_)[command.index].levels = command.levels;
+    return (*salvaged_)[command.index].steps.push_back({.input = input});
+  }
   if (IsBeyondBackup(command.index)) return;
   if (const std::string wrong = times_of_day_.Judge(command); !wrong.empty())
     Fail("U3", "on " + Caller() + ", " + wrong);
@@ -163,18 +247,19 @@ void CallJudge::OnInput(const ApplyContext& command, std::size_t number, const I
 void CallJudge::OnOutput(CommandIndex index, std::size_t number, const CallOutcome& outcome) {
   const os::InKernel in_kernel;
   if (world_.violation || IsBeyondBackup(index)) return;
-  Step& step = log_.at(index).steps.at(number);
+  Step& step = (salvaged_ ? *salvaged_ : log_).at(index).steps.at(number);
   if (step.output) return CheckSame(index, step, NameOfCopy(), outcome);
   step.output = outcome;
   step.server = NameOfCopy();
-  OnFirstOutput(index, step);
+  if (!salvaged_) OnFirstOutput(index, step);
 }
 
 void CallJudge::OnThrown(CommandIndex index, std::size_t number, const std::string& exception) {
   const os::InKernel in_kernel;
   if (world_.violation || IsBeyondBackup(index)) return;
-  Fail("THROWS", "for " + TextOf(index, log_.at(index).steps.at(number)) + ", the machine on " +
-                     Caller() + " throws " + exception);
+  const Step& step = (salvaged_ ? *salvaged_ : log_).at(index).steps.at(number);
+  Fail("THROWS",
+       "for " + TextOf(index, step) + ", the machine on " + Caller() + " throws " + exception);
 }
 
 void CallJudge::OnOwnShapes(const Levels& levels, std::uint32_t understood) {
@@ -205,6 +290,7 @@ void CallJudge::OnFirstOutput(CommandIndex index, const Step& step) {
   if (input.request) {
     Request& call = requests_.at(*input.request);
     OnApplied(call, index);
+    call.follows = std::exchange(last_call_, input.request);
     call.told = step.output->reply;
     if (!call.told) waiting_[*input.call] = *input.request;
   } else if (input.call) {
@@ -229,6 +315,7 @@ void CallJudge::OnApplied(Request& call, CommandIndex index) {
   if (call.is_refused)
     Fail("DOUBLED", TextOf(call) + " is applied, though its client was told that it had no effect");
   call.first = call.last = index;
+  call.applied = World::now();
 }
 
 // ---- the end ------------------------------------------------------------------------------------

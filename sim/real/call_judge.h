@@ -11,6 +11,7 @@
 //   CHECK     MachineTest::check finds a rule broken.
 //   THROWS    The machine throws at a command.
 //   U3        The time of day falls or differs, or a new call is refused after the upgrade.
+//   FORGOT    A cluster is restored without a call that its backup or its survivors must have.
 //
 // With two versions of the machine, copies that reply differently end no run. That is noted in the
 // world, and FindContradiction says at the end whether the servers have let it reach a client.
@@ -28,6 +29,7 @@
 #include <utility>
 #include <vector>
 
+#include "quorate/admin.h"
 #include "sim/machine/machine.h"
 #include "sim/machine/time_of_day_judge.h"
 #include "sim/real/world.h"
@@ -72,6 +74,19 @@ class CallJudge {
   // a call that they acknowledge from here on is LOST.
   void OnLost(CommandIndex saved);
 
+  // ---- of disasters. A file's `tag` is that of BackupInfo, and `last` is its last command.
+  void OnBackup(const std::string& tag, CommandIndex last);
+  // A copy begins to replay a directory, whose log may end in commands that were never chosen. What
+  // it is given is only noted, until the file of the last such copy is there, or has failed.
+  void OnSalvaging();
+  void OnSalvaged(const Result<service::BackupInfo>& file);
+  // No copy runs any more, and the next instance begins with that file, or empty. It must have the
+  // calls that were acknowledged before `keeps_until`.
+  void OnReplaced(const std::optional<std::string>& tag, Time keeps_until);
+  // Empty, or why the event of `call` is not the next one for a subscriber. That has got the event
+  // of `last` before, or else was given its position at `since`.
+  [[nodiscard]] std::string CheckFollows(Id call, std::optional<Id> last, Time since) const;
+
   // ---- at the end. The machines of `test` are ready for use.
   // Gives the whole log to a new machine, and asks it each question.
   void Replay(const MachineTest<>& test) const;
@@ -92,6 +107,8 @@ class CallJudge {
     CommandIndex last{};
     bool is_refused = false;
     std::optional<std::string> heard{};  // by the client of a call
+    std::optional<Id> follows{};         // the call before it in the log
+    Time applied{};
   };
   struct Step {
     Input input{};
@@ -102,12 +119,20 @@ class CallJudge {
     Levels levels{};
     std::vector<Step> steps{};
   };
+  using Log = std::map<CommandIndex, LoggedCommand>;
+  // What has led to the state in a file.
+  struct Past {
+    Log log{};
+    detail::TimeOfDayJudge times_of_day{};
+  };
 
   struct Contradiction {
     CommandIndex at{};
     std::string what{};
   };
 
+  [[nodiscard]] Past PastUpTo(CommandIndex last) const;
+  void CheckKeeps(const Log& next, Time until) const;
   [[nodiscard]] bool IsBeyondBackup(CommandIndex index) const;
   void Fail(std::string_view tag, const std::string& what) const;
   [[nodiscard]] std::string TextOf(const Request& request) const;
@@ -134,7 +159,10 @@ class CallJudge {
   const std::size_t group_;
   const MachineTest<>& test_;
   std::deque<Request> requests_;
-  std::map<CommandIndex, LoggedCommand> log_;
+  Log log_;
+  std::optional<Id> last_call_;                                // in it
+  std::optional<Log> salvaged_;                                // while a directory is replayed
+  std::map<std::string, Past> files_;                          // by their tags
   std::map<std::pair<SessionId, std::uint64_t>, Id> waiting_;  // calls, by session and seq
   detail::TimeOfDayJudge times_of_day_;
   std::vector<CommandIndex> restored_from_;

@@ -55,6 +55,13 @@ class Deployment {
   // What the lock judges have read.
   [[nodiscard]] virtual History history() const { return {}; }
 
+  // Whether a server may take part in a new instance with the disk that it had in the old one.
+  [[nodiscard]] virtual bool CanKeepSurvivor() const { return false; }
+  // How long a client may take to give up a cluster that is gone, beyond a quick error.
+  [[nodiscard]] virtual Duration TimeToNotice() const { return {}; }
+  // Whether each subscriber has got an event after that time.
+  [[nodiscard]] virtual bool HaveAllHeardSince(Time /*time*/) const { return true; }
+
   // ---- in processes of their own
   // Makes certificates and the like in `../etc`, before any server starts.
   virtual Status Prepare() const = 0;
@@ -82,6 +89,14 @@ class Deployment {
   virtual void Judge() const = 0;
   // For two versions that differ. Ok unless what clients were told contradicts itself [U3].
   virtual Status FindContradiction() const { return Status::Ok(); }
+
+  // ---- for disasters, likewise, and in this order
+  virtual Status BackUpAll(const std::string& folder) const = 0;
+  // While all servers are off: puts the files that are to be restored into Disaster::folder.
+  virtual Status Rescue(const Disaster& disaster) const = 0;
+  // As Prepare and Found, for the next instance. In between, it becomes World::instance().
+  virtual Status PrepareAgain(const Disaster& /*disaster*/) const { return Status::Ok(); }
+  virtual Status FoundAgain(const Disaster& /*disaster*/) const { return Status::Ok(); }
 };
 
 }  // namespace paxos::sim::real

@@ -16,8 +16,18 @@ constexpr Duration kStep = milliseconds{25};
 constexpr Duration kStuck = seconds{120};
 // How long the operator gives a damaged server to get ready by itself.
 constexpr Duration kPatience = seconds{10};
+// After all are ready, for the first leader to read its clock.
+constexpr Duration kSettlesIn = seconds{1};
+// For a client to hear that its cluster was made anew, and to be served as a new one.
+constexpr Duration kQuickError = seconds{5};
 // Far more than any load here takes.
 constexpr std::uint64_t kTurnsInAStepMax = 200'000;
+
+bool WaitsSince(const ClientUnit& client, Time time) {
+  return std::ranges::any_of(client.waits_since, [time](const Waits& waits) {
+    return waits.Longest().value_or(kEndOfTime) <= time;
+  });
+}
 
 }  // namespace
 
@@ -30,6 +40,8 @@ Director::Director(World& world, Deployment& deployment)
       availability_(world) {
   if (world.has_two_versions)
     upgrades_.emplace(world, deployment, supervisor_, operator_, injector_);
+  if (world.has_disasters)
+    disasters_.emplace(world, deployment, supervisor_, operator_, injector_, availability_);
 }
 
 void Director::Run() {
@@ -46,9 +58,17 @@ void Director::Run() {
                    return ready;
                  }});
   if (upgrades_) upgrades_->Prepare();
+  if (disasters_) {
+    AwaitOperator();
+    Pass(kSettlesIn);
+  }
   RunFaults();
   World::Say("the faults end");
   injector_.EndAll();
+  while (disasters_ && !disasters_->IsOver() && !world_.violation) {
+    AwaitOperator();
+    if (disasters_->Advance(kEndOfTime)) Outlive();
+  }
   world_.have_faults_ended = true;
   if (upgrades_) upgrades_->Finish();
   Recover();
@@ -68,6 +88,10 @@ void Director::Step() {
   injector_.Tend();
   if (upgrades_) upgrades_->Tend();
   availability_.Check();
+}
+
+void Director::Pass(Duration span) {
+  for (const Time until = World::now() + span; !world_.violation && World::now() < until;) Step();
 }
 
 void Director::Await(const std::function<bool()>& is_done,
@@ -101,6 +125,7 @@ void Director::RunFaults() {
     if (availability_.IsOverdue()) continue;
     injector_.Advance(World::now() - before);
     if (upgrades_) upgrades_->Advance();
+    if (disasters_ && !world_.violation && disasters_->Advance(injector_.now())) Outlive();
     for (; !world_.violation && next != plan.faults.end() && next->at <= injector_.now(); ++next)
       Begin(*next);
     // So that the last blocks have votes that no anchor or peer has noted yet.
@@ -191,18 +216,30 @@ void Director::Recover() {
   }
   AwaitOperator();
   for (Server& server : world_.servers) {
-    server.is_damaged = server.was_replaced = false;
+    server.is_damaged = server.was_replaced = server.is_survivor = false;
     server.failed_starts = 0;
     server.disk = Server::Disk::kInUse;
   }
   if (std::exchange(world_.is_in_disaster, false)) world_.disturbed_at = World::now();
 }
 
+void Director::Outlive() {
+  Recover();
+  const Time ready = World::now();
+  Pass(kSettlesIn);
+  if (world_.violation || world_.origin()->remedy != Disaster::Remedy::kAnew) return;
+  const auto waits = [ready](const ClientUnit& each) { return WaitsSince(each, ready); };
+  while (!world_.violation && std::ranges::any_of(world_.clients, waits)) {
+    Step();
+    if (World::now() > ready + deployment_.TimeToNotice() + kQuickError)
+      world_.Fail("OUTLIVED", "a cluster was made anew, and a client is slow to hear of that");
+  }
+}
+
 // Once the others run and can connect. A restore requires that until then, they stay off.
 void Director::BringOldHostsBack() {
   if (std::ranges::none_of(world_.servers, &Server::is_away)) return;
-  for (const Time until = World::now() + kPatience; !world_.violation && World::now() < until;)
-    Step();
+  Pass(kPatience);
   Random random = world_.plan.chance.Of(Subject::kSwarm, 106);
   for (Server& server : world_.servers) {
     if (!std::exchange(server.is_away, false)) continue;
@@ -226,17 +263,15 @@ void Director::AwaitUpgrade() {
 void Director::Close() {
   const Time healed = World::now();
   const auto has_served = [healed](const Group& each) { return each.called_at > healed; };
-  const auto is_served = [healed](const ClientUnit& each) {
-    return std::ranges::none_of(each.waits_since, [&](const Waits& waits) {
-      return waits.Longest().value_or(kEndOfTime) <= healed;
-    });
-  };
+  const auto is_served = [healed](const ClientUnit& each) { return !WaitsSince(each, healed); };
   Await(
       [&] {
         return std::ranges::all_of(world_.groups, has_served) &&
                std::ranges::all_of(world_.clients, is_served);
       },
       [] { return "some group has acknowledged no call"; });
+  Await([&] { return deployment_.HaveAllHeardSince(healed); },
+        [] { return "a subscriber gets neither events nor an error"; });
   world_.is_closing = true;
   const auto has_ended = [](const Unit& each) { return each.process == nullptr; };
   Await([&] { return std::ranges::all_of(world_.clients, has_ended); },

@@ -2,6 +2,7 @@
 //
 //   1. The servers start, and the operator founds their groups.
 //   2. Clients call all the time, while the plan's faults begin and end.
+//      In some runs, disasters end the cluster, and the operator makes another (disasters.h).
 //   3. The faults end. The operator finishes, and every voter must get ready (tag STUCK).
 //      With two versions of the machine, all servers are upgraded by now.
 //   4. The clients end, the servers compare their states and stop, and the history is judged.
@@ -14,6 +15,7 @@
 
 #include "sim/real/availability.h"
 #include "sim/real/deployment.h"
+#include "sim/real/disasters.h"
 #include "sim/real/injector.h"
 #include "sim/real/operator.h"
 #include "sim/real/supervisor.h"
@@ -35,6 +37,7 @@ class Director {
   void Operate(const Fault& fault);
   void Damage(const Fault& fault);
   void Recover();
+  void Outlive();
   void BringOldHostsBack();
   void AwaitUpgrade();
   void Close();
@@ -42,6 +45,7 @@ class Director {
 
   // Lets the world run for a moment.
   void Step();
+  void Pass(Duration span);
   // `what` says what has not happened, if `is_done` takes too long.
   void Await(const std::function<bool()>& is_done, const std::function<std::string()>& what);
   void AwaitOperator();
@@ -53,6 +57,7 @@ class Director {
   Injector injector_;
   Availability availability_;
   std::optional<Upgrades> upgrades_;
+  std::optional<Disasters> disasters_;
   std::vector<Fault> faults_begun_;
   bool has_prepared_ = false;
 };

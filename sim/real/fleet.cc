@@ -164,7 +164,7 @@ class Fleet final : public Hosts {
   }
 
   // ---- disasters
-  Status BackUpAll(AdminClient& admin) const {
+  Status BackUpAndLook(AdminClient& admin) const {
     const AdminClient::Backups backups = admin.BackUp(kBackupsFolder);
     if (!backups.status.ok()) return backups.status;
     for (std::size_t i = 0; i < groups(); ++i) {
@@ -189,7 +189,7 @@ class Fleet final : public Hosts {
   }
 
   [[nodiscard]] Command BackUpAndStrike(std::function<void(Supervisor&)> strike) const {
-    Command backup = Doing("backup", [this](AdminClient& admin) { return BackUpAll(admin); });
+    Command backup = Doing("backup", [this](AdminClient& admin) { return BackUpAndLook(admin); });
     backup.then = [this, strike = std::move(strike)](Supervisor& supervisor) {
       world_.is_in_disaster = true;
       strike(supervisor);

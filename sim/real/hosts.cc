@@ -1,5 +1,7 @@
 #include "sim/real/hosts.h"
 
+#include <sys/stat.h>
+
 #include <thread>
 
 #include "quorate/host.h"
@@ -8,6 +10,15 @@
 #include "sim/real/verdict_judge.h"
 
 namespace paxos::sim::real {
+namespace {
+
+// A directory keeps it when it is set aside. 0: there is none.
+ino_t InodeOf(const std::string& path) {
+  struct stat facts {};
+  return ::stat(path.c_str(), &facts) == 0 ? facts.st_ino : 0;
+}
+
+}  // namespace
 
 using service::AdminClient;
 
@@ -44,26 +55,54 @@ int Hosts::Serve(Server& server) const {
 
 // The first client has a connection for each group, and the others use trunks.
 Status Hosts::RunClient(std::size_t client) const {
-  service::ClientOptions options = OptionsOfUser("user");
-  const auto shared = service::GroupsClient::Make(options);
+  const auto shared = service::GroupsClient::Make(OptionsOfUser("user"));
   if (!shared) return shared.error();
-  std::vector<std::unique_ptr<service::Client>> own;
-  std::vector<service::Client*> clients;
-  for (std::size_t group = 0; group < groups(); ++group) {
-    options.cluster = NameOf(group);
-    auto made = service::Client::Make(client == 0 ? options : (*shared)->OptionsOf(NameOf(group)));
-    if (!made) return made.error();
-    clients.push_back(own.emplace_back(*std::move(made)).get());
-  }
-  KeepAsking(client, clients);
+  KeepAsking(client, [&](std::size_t group) {
+    service::ClientOptions own = OptionsOfUser("user");
+    own.cluster = NameOf(group);
+    return client == 0 ? own : (*shared)->OptionsOf(NameOf(group));
+  });
   return Status::Ok();
 }
 
 // ---- the operator
-Status Hosts::Found() const {
+AdminClient::Names Hosts::Names() const {
   AdminClient::Names names;
   for (std::size_t group = 0; group < groups(); ++group) names.push_back(NameOf(group));
-  return AsAdmin([&](AdminClient& admin) { return StatusOf(admin.Create(names)); });
+  return names;
+}
+
+Status Hosts::Found() const {
+  return AsAdmin([this](AdminClient& admin) { return StatusOf(admin.Create(Names())); });
+}
+
+// A host that has kept its disk knows the groups. So they must be deleted before they can be
+// created, and its replicas are salvaged unless a file is named.
+Status Hosts::FoundAgain(const Disaster& disaster) const {
+  return AsAdmin([&](AdminClient& admin) {
+    if (disaster.remedy != Disaster::Remedy::kAnew && !disaster.keeps_survivor)
+      return StatusOf(admin.Restore({.path = disaster.folder}));
+    if (disaster.remedy == Disaster::Remedy::kSalvage) {
+      // The backup of an earlier instance may have nothing to do with the survivor's replicas.
+      const bool is_own = disaster.backup.instance == disaster.instance;
+      const bool may_be_damaged = std::ranges::any_of(world_.servers, &Server::may_find_damage);
+      return StatusOf(admin.Restore({.path = is_own ? disaster.backup.folder : disaster.folder,
+                                     .accepts_loss = may_be_damaged}));
+    }
+    if (disaster.remedy == Disaster::Remedy::kRestore) {
+      Status restored;
+      for (std::size_t group = 0; restored.ok() && group < groups(); ++group)
+        restored = StatusOf(admin.Restore({.path = FileOf(disaster.folder, group),
+                                           .groups = {NameOf(group)},
+                                           .accepts_loss = true}));
+      return restored;
+    }
+    if (disaster.keeps_survivor && deleted_in_ != world_.instance()) {
+      if (const auto deleted = admin.Delete(Names()); !deleted) return deleted.error();
+      deleted_in_ = world_.instance();
+    }
+    return StatusOf(admin.Create(Names()));
+  });
 }
 
 Status Hosts::Repair(Server& server) const {
@@ -92,7 +131,23 @@ Status Hosts::Issue(service::Holder holder, const std::string& name) const {
       {FolderOfCertificate("ca"), "", holder, name, FolderOfCertificate(name), {"g*"}});
 }
 
+std::string Hosts::DirectoryOf(std::size_t group) const { return "data/groups/" + NameOf(group); }
+
 service::HostOptions Hosts::OptionsOf(const Server& server) const {
+  std::vector<ino_t> left(groups());  // the directories of the instance before
+  for (std::size_t group = 0; server.is_survivor && group < groups(); ++group)
+    left[group] = InodeOf(DirectoryOf(group));
+  const auto make_machine = [this, &server, left](const std::string& name) {
+    if (name == kSpareGroup) return MakeUnwatchedMachine(server);
+    const std::size_t group = NumberOf(name);
+    const bool is_left = left[group] != 0 && left[group] == InodeOf(DirectoryOf(group));
+    return is_left ? MakeLeftMachine() : MakeMachine(server, group);
+  };
+  const auto options_of = [this, &server](const std::string& name) {
+    service::ServiceOptions options = DrawServiceOptions(server);
+    if (name != kSpareGroup) WatchFences(NumberOf(name), options);
+    return options;
+  };
   Random random = DrawsOfProcess(0);
   return {.directory = "data",
           .self = server.Description(),
@@ -108,13 +163,8 @@ service::HostOptions Hosts::OptionsOf(const Server& server) const {
           .free_bytes_min = 1 << 20,
           .loop_threads = random.Between(1, 3),
           .has_journal = switches_journal_ ? random.Chance(1, 2) : has_journal_,
-          .make_machine =
-              [this, &server](const std::string& group) {
-                return group == kSpareGroup ? MakeUnwatchedMachine(server)
-                                            : MakeMachine(server, std::stoul(group.substr(1)));
-              },
-          .options_of =
-              [this, &server](const std::string& /*group*/) { return DrawServiceOptions(server); },
+          .make_machine = make_machine,
+          .options_of = options_of,
           .reactors = random.Between(1, 3)};
 }
 

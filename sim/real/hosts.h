@@ -24,6 +24,8 @@ class Hosts : public MachineDeployment {
   Status Found() const override;
   Status Repair(Server& server) const override;
   std::vector<Command> CommandsOf(const Fault& fault) override;
+  [[nodiscard]] bool CanKeepSurvivor() const override { return true; }
+  Status FoundAgain(const Disaster& disaster) const override;
 
  protected:
   // No client calls a group of this name.
@@ -33,6 +35,9 @@ class Hosts : public MachineDeployment {
   [[nodiscard]] Command Changing(std::string text, AdminWork work) const;
 
  private:
+  static std::size_t NumberOf(const std::string& group) { return std::stoul(group.substr(1)); }
+  [[nodiscard]] service::AdminClient::Names Names() const;
+  [[nodiscard]] std::string DirectoryOf(std::size_t group) const override;
   [[nodiscard]] service::HostOptions OptionsOf(const Server& server) const;
   [[nodiscard]] Command MoveAway(std::size_t group, const std::string& from) const;
   [[nodiscard]] std::vector<Command> ShrinkAndGrow(std::size_t number,
@@ -40,7 +45,8 @@ class Hosts : public MachineDeployment {
 
   const std::size_t servers_;
   const bool has_journal_;
-  const bool switches_journal_;  // each start draws it anew
+  const bool switches_journal_;         // each start draws it anew
+  mutable std::size_t deleted_in_ = 0;  // the instance for which the groups were deleted last
 };
 
 }  // namespace paxos::sim::real

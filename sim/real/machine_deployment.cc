@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <filesystem>
 #include <latch>
 #include <thread>
 
@@ -19,6 +20,7 @@ namespace paxos::sim::real {
 namespace {
 
 constexpr std::size_t kVoters = 3;
+constexpr std::size_t kSubscribingClients = 2;
 
 }  // namespace
 
@@ -33,6 +35,11 @@ MachineDeployment::MachineDeployment(World& world, MachineTest<> test, std::size
       test_(std::move(test)) {
   world.has_two_versions = test_.former.make != nullptr;
   for (std::size_t i = 0; i < groups; ++i) judges_.emplace_back(world, i, test_);
+  for (std::size_t i = 0; world.has_disasters && i < groups; ++i) {
+    fences_.emplace_back(world);
+    for (std::size_t client = 0; client < kSubscribingClients; ++client)
+      subscribers_.emplace_back(world, judges_[i], client > 0);
+  }
 }
 
 // ---- options ------------------------------------------------------------------------------------
@@ -47,7 +54,11 @@ Random MachineDeployment::DrawsOfProcess(std::uint64_t stream) const {
 
 std::unique_ptr<ServiceMachine> MachineDeployment::MakeMachine(const Server& server,
                                                                std::size_t group) const {
-  return Observed(MakeUnwatchedMachine(server), judges_.at(group));
+  return Observed(MakeUnwatchedMachine(server), &judges_.at(group), world_.has_disasters);
+}
+
+std::unique_ptr<ServiceMachine> MachineDeployment::MakeLeftMachine() const {
+  return Observed(test_.make(), nullptr, world_.has_disasters);
 }
 
 std::unique_ptr<ServiceMachine> MachineDeployment::MakeUnwatchedMachine(
@@ -78,6 +89,14 @@ service::ServiceOptions MachineDeployment::DrawServiceOptions(const Server& serv
     replica.tail_bytes_max = LogUniform(random, 1 << 10, 1 << 20);
   if (classes.Has(FaultClass::kReadLeases)) options.read_lease = milliseconds{250};
   return options;
+}
+
+void MachineDeployment::WatchFences(std::size_t group, service::ServiceOptions& options) const {
+  if (!world_.has_disasters) return;
+  options.on_lead = [this, group](std::optional<std::uint64_t> fence) {
+    if (fence)
+      fences_[group].OnGiven(world_.instance(), world_.InGroup(group) + "the fence", *fence);
+  };
 }
 
 service::ClientOptions MachineDeployment::OptionsOfUser(const std::string& user) const {
@@ -114,19 +133,19 @@ std::string MachineDeployment::Draw(bool is_question, Random& random) const try 
 }
 
 void MachineDeployment::Send(service::Client& client, std::size_t group, bool is_question,
-                             Random& random, const std::function<void(bool)>& on_end) const {
+                             Random& random, const OnEnd& on_end) const {
   CallJudge& judge = judges_[group];
   if (is_question) {
     const std::string question = Draw(true, random);
     const CallJudge::Id id = judge.OnSent(Payload::kQuestion, question);
     return client.Ask(question, [&judge, id, on_end](const Result<std::string>& answer) {
-      on_end(judge.OnAnswer(id, answer));
+      on_end(StatusOf(answer), judge.OnAnswer(id, answer));
     });
   }
   const std::string call = Draw(false, random);
   const CallJudge::Id id = judge.OnSent(Payload::kCall, call);
   const auto on_reply = [&judge, id, on_end](const Result<std::string>& reply) {
-    on_end(judge.OnReply(id, reply));
+    on_end(StatusOf(reply), judge.OnReply(id, reply));
   };
   if (random.Chance(3, 4))
     client.Call(WithId(call, id), on_reply);
@@ -134,30 +153,45 @@ void MachineDeployment::Send(service::Client& client, std::size_t group, bool is
     client.Call(WithId(call, id), LogUniform(random, milliseconds{5}, seconds{5}), on_reply);
 }
 
-void MachineDeployment::KeepAsking(std::size_t client,
-                                   const std::vector<service::Client*>& clients) const {
+void MachineDeployment::KeepAsking(std::size_t client, const OptionsOfGroup& options_of) const {
   std::vector<std::jthread> threads;
-  threads.reserve(clients.size());
-  for (std::size_t group = 0; group < clients.size(); ++group) {
-    threads.emplace_back([this, client, group, &clients] {
-      const ClientPace pace{.world = world_, .client = client, .group = group};
-      for (Random random = DrawsOfProcess(group); !world_.is_closing;) {
-        const auto burst =
-            static_cast<std::ptrdiff_t>(random.Chance(1, 8) ? random.Between(2, 8) : 1);
-        const auto under_way = std::make_shared<std::latch>(burst);
-        for (std::ptrdiff_t i = 0; i < burst; ++i) {
-          const bool is_question = has_questions() && pace.DrawIsQuestion(random);
-          pace.OnAsking(is_question);
-          Send(*clients[group], group, is_question, random, [=](bool is_served) {
-            if (is_served) pace.OnAnswer(is_question);
-            under_way->count_down();
-          });
-        }
-        under_way->wait();
-        pace.Rest(random);
-      }
+  for (std::size_t group = 0; group < groups(); ++group) {
+    const LastingClient::Options options = std::bind_front(options_of, group);
+    threads.emplace_back([=, this] {
+      LastingClient lasting(world_, options);
+      KeepAsking({.world = world_, .client = client, .group = group}, lasting);
+    });
+    if (!world_.has_disasters || client >= kSubscribingClients) continue;
+    threads.emplace_back([=, this] {
+      subscribers_[group * kSubscribingClients + client].Run(options,
+                                                             DrawsOfProcess(groups() + group));
     });
   }
+}
+
+void MachineDeployment::KeepAsking(const ClientPace& pace, LastingClient& client) const {
+  for (Random random = DrawsOfProcess(pace.group); !world_.is_closing; pace.Rest(random)) {
+    service::Client* const connected = client.Get();
+    if (connected == nullptr) return;
+    const auto burst = static_cast<std::ptrdiff_t>(random.Chance(1, 8) ? random.Between(2, 8) : 1);
+    const auto under_way = std::make_shared<std::latch>(burst);
+    const auto on_end = [=, &client](bool is_question, const Status& status, bool is_served) {
+      client.OnEnd(status);
+      if (is_served) pace.OnAnswer(is_question);
+      under_way->count_down();
+    };
+    for (std::ptrdiff_t i = 0; i < burst; ++i) {
+      const bool is_question = has_questions() && pace.DrawIsQuestion(random);
+      pace.OnAsking(is_question);
+      Send(*connected, pace.group, is_question, random, std::bind_front(on_end, is_question));
+    }
+    under_way->wait();
+  }
+}
+
+bool MachineDeployment::HaveAllHeardSince(Time time) const {
+  return std::ranges::all_of(subscribers_,
+                             [time](const Subscriber& each) { return each.heard_at() > time; });
 }
 
 MachineTest<> MachineDeployment::OpenedTest() const {
@@ -299,6 +333,69 @@ Status MachineDeployment::BackUp(std::size_t group) const {
     if (!checked.ok()) world_.Fail("BACKUP", "a new backup is not whole: " + checked.message());
     return checked;
   });
+}
+
+// ---- disasters ----------------------------------------------------------------------------------
+
+Status MachineDeployment::BackUpAll(const std::string& folder) const {
+  return AsAdmin([&](service::AdminClient& admin) {
+    const service::AdminClient::Backups backups = admin.BackUp(folder);
+    if (!backups.status.ok()) return backups.status;
+    for (std::size_t group = 0; group < groups(); ++group) {
+      const auto file = backups.files.find(NameOf(group));
+      if (file == backups.files.end()) {
+        world_.Fail("BACKUP", NameOf(group) + " is left out");
+        break;
+      }
+      std::filesystem::rename(file->second.path, FileOf(folder, group));
+      judges_[group].OnBackup(file->second.info.tag, file->second.info.last_index);
+    }
+    return Status::Ok();
+  });
+}
+
+Status MachineDeployment::Rescue(const Disaster& disaster) const {
+  Judge();
+  std::vector<std::optional<std::string>> tags(groups());
+  std::vector<Time> keeps_until(groups());
+  for (std::size_t group = 0; group < groups() && disaster.remedy != Disaster::Remedy::kAnew;
+       ++group) {
+    const Remains remains = RemainsOf(world_, disaster, DirectoryOf(group));
+    if (disaster.remedy == Disaster::Remedy::kSalvage) {
+      if (Status saved = SalvageGroup(disaster, group, remains); !saved.ok()) return saved;
+    }
+    const Result<service::BackupInfo> file = service::CheckBackup(FileOf(disaster.folder, group));
+    if (!file) return file.error();
+    tags[group] = file->tag;
+    keeps_until[group] = remains.keeps_until;
+  }
+  for (std::size_t group = 0; group < groups(); ++group)
+    judges_[group].OnReplaced(tags[group], keeps_until[group]);
+  return Status::Ok();
+}
+
+// Each directory is first salvaged alone, so that the judge knows what has led to its state.
+Status MachineDeployment::SalvageGroup(const Disaster& disaster, std::size_t group,
+                                       const Remains& remains) const {
+  CallJudge& judge = judges_[group];
+  const auto watched = [&] {
+    judge.OnSalvaging();
+    return Observed(test_.make(), &judge, world_.has_disasters);
+  };
+  const std::string file = FileOf(disaster.folder, group);
+  for (const std::string& directory : remains.directories) {
+    const auto alone =
+        service::Salvage({.directory = directory, .machine_level = test_.level}, file, watched);
+    World::Say(directory + ": " +
+               (alone ? "ends at " + alone->backup.tag : alone.error().message()));
+    judge.OnSalvaged(alone ? Result<service::BackupInfo>(alone->backup) : alone.error());
+    std::filesystem::remove(file);
+  }
+  const auto newest = service::Salvage(
+      {.machine_level = test_.level}, remains.SourcesWith(FileOf(disaster.backup.folder, group)),
+      file, [this] { return MakeLeftMachine(); }, {.accepts_loss = remains.may_be_damaged});
+  if (newest) World::Say("the operator takes " + newest->source);
+  return StatusOf(newest);
 }
 
 }  // namespace paxos::sim::real

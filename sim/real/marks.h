@@ -34,9 +34,17 @@ enum class RealMark : std::uint8_t {
   kNewCallServed,
   kWentBack,
   kFormerRefused,
+  kMadeAnew,
+  kRestored,
+  kRestoredTwice,
+  kSalvaged,
+  kClientTold,
+  kClientWentOn,
+  kOldPosition,
+  kOldGrantChecked,
 };
 
-inline constexpr std::array<NamedMark<RealMark>, 25> kRealMarks = {{
+inline constexpr std::array<NamedMark<RealMark>, 33> kRealMarks = {{
     {RealMark::kTornWrite, {"torn-write", "a power loss tore a write"}},
     {RealMark::kCrashAtDiskCall, {"crash-at-disk-call", "a server crashed between two disk calls"}},
     {RealMark::kCrashAtStart, {"crash-at-start", "a server crashed amid its first messages"}},
@@ -62,6 +70,14 @@ inline constexpr std::array<NamedMark<RealMark>, 25> kRealMarks = {{
     {RealMark::kNewCallServed, {"new-call-served", "a call of the new version was served"}},
     {RealMark::kWentBack, {"went-back", "a server got ready with the former version again"}},
     {RealMark::kFormerRefused, {"former-refused", "a server went back too late"}},
+    {RealMark::kMadeAnew, {"made-anew", "an empty cluster took the place of a lost one"}},
+    {RealMark::kRestored, {"restored", "a lost cluster was restored from a backup"}},
+    {RealMark::kRestoredTwice, {"restored-twice", "the same backup was restored again"}},
+    {RealMark::kSalvaged, {"salvaged", "a lost cluster was restored from disks that were left"}},
+    {RealMark::kClientTold, {"client-told", "an error told a client of another cluster"}},
+    {RealMark::kClientWentOn, {"client-went-on", "a client went on in a later instance"}},
+    {RealMark::kOldPosition, {"old-position", "a subscriber resumed in a later instance"}},
+    {RealMark::kOldGrantChecked, {"old-grant-checked", "a later instance checked an old token"}},
 }};
 static_assert(IsInOrder(kRealMarks));
 

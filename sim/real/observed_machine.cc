@@ -15,16 +15,17 @@ std::string_view WithoutId(std::string_view call) {
 
 class ObservedMachine final : public ServiceMachine {
  public:
-  ObservedMachine(std::unique_ptr<ServiceMachine> machine, CallJudge& judge)
-      : real_(std::move(machine)), judge_(judge) {
-    if (shapes_are_own_) judge_.OnShapes();
+  ObservedMachine(std::unique_ptr<ServiceMachine> machine, CallJudge* judge, bool emits_ids)
+      : real_(std::move(machine)), judge_(judge), emits_ids_(emits_ids) {
+    if (shapes_are_own_ && judge_ != nullptr) judge_->OnShapes();
   }
 
   // ---- what changes the state
   void BeforeCommand(const ApplyContext& context) override {
     command_ = context;
     inputs_ = 0;
-    if (shapes_are_own_) judge_.OnOwnShapes(context.levels, real_->UnderstoodLevel());
+    if (shapes_are_own_ && judge_ != nullptr)
+      judge_->OnOwnShapes(context.levels, real_->UnderstoodLevel());
     Give(Function::kBefore, static_cast<std::uint64_t>(context.log_time.time_since_epoch().count()),
          [context](SessionStateMachine& to) {
            to.BeforeCommand(context);
@@ -34,6 +35,7 @@ class ObservedMachine final : public ServiceMachine {
   CallOutcome Apply(const CallContext& context, std::string_view bytes) override {
     CallJudge::Id id = 0;
     std::memcpy(&id, bytes.data() + WithoutId(bytes).size(), sizeof id);
+    if (emits_ids_) Emit("call", std::to_string(id));
     const auto give = [context, call = std::string(WithoutId(bytes)),
                        user = std::string(context.user)](SessionStateMachine& to) {
       CallContext with_user = context;
@@ -122,7 +124,10 @@ class ObservedMachine final : public ServiceMachine {
   [[nodiscard]] bool MayRevoke() const override { return real_->MayRevoke(); }
   [[nodiscard]] std::size_t WeightOf(SessionId id) const override { return real_->WeightOf(id); }
   bool DropsStrayReply(const LateReply& reply) override { return real_->DropsStrayReply(reply); }
-  void TakeEvents(std::vector<EmittedEvent>& events) override { real_->TakeEvents(events); }
+  void TakeEvents(std::vector<EmittedEvent>& events) override {
+    real_->TakeEvents(events);
+    ServiceMachine::TakeEvents(events);
+  }
   [[nodiscard]] std::string Snapshot() const override { return real_->Snapshot(); }
   Status Restore(std::string_view snapshot) override { return real_->Restore(snapshot); }
   [[nodiscard]] bool StreamsState() const override { return real_->StreamsState(); }
@@ -139,7 +144,7 @@ class ObservedMachine final : public ServiceMachine {
 
   void NoteShapes(std::string_view agreed) {
     shapes_are_own_ = agreed == real_->Shapes();
-    if (!agreed.empty()) judge_.OnShapes();
+    if (!agreed.empty() && judge_ != nullptr) judge_->OnShapes();
   }
 
   // The server stops then, and drops the reply [K3].
@@ -151,22 +156,24 @@ class ObservedMachine final : public ServiceMachine {
   CallOutcome Give(Function function, std::uint64_t arguments, const decltype(Input::give)& give,
                    decltype(Input::call) call = {}, std::optional<CallJudge::Id> request = {},
                    decltype(Input::shapes) shapes = {}) {
+    if (judge_ == nullptr) return give(*real_);
     const std::size_t number = inputs_++;
-    judge_.OnInput(command_, number,
-                   {Mix(arguments, static_cast<std::uint64_t>(function)), give, call, request,
-                    std::move(shapes)});
+    judge_->OnInput(command_, number,
+                    {Mix(arguments, static_cast<std::uint64_t>(function)), give, call, request,
+                     std::move(shapes)});
     try {
       CallOutcome outcome = give(*real_);
-      if (!HasFailed()) judge_.OnOutput(command_.index, number, outcome);
+      if (!HasFailed()) judge_->OnOutput(command_.index, number, outcome);
       return outcome;
     } catch (...) {
-      if (!HasFailed()) judge_.OnThrown(command_.index, number, TextOfException());
+      if (!HasFailed()) judge_->OnThrown(command_.index, number, TextOfException());
       throw;
     }
   }
 
   const std::unique_ptr<ServiceMachine> real_;
-  CallJudge& judge_;
+  CallJudge* const judge_;
+  const bool emits_ids_;
   bool shapes_are_own_ = real_->Shapes().empty();
   ApplyContext command_;
   std::size_t inputs_ = 0;  // of that command
@@ -178,9 +185,9 @@ std::string WithId(std::string call, CallJudge::Id id) {
   return call.append(reinterpret_cast<const char*>(&id), sizeof id);
 }
 
-std::unique_ptr<ServiceMachine> Observed(std::unique_ptr<ServiceMachine> machine,
-                                         CallJudge& judge) {
-  return std::make_unique<ObservedMachine>(std::move(machine), judge);
+std::unique_ptr<ServiceMachine> Observed(std::unique_ptr<ServiceMachine> machine, CallJudge* judge,
+                                         bool emits_ids) {
+  return std::make_unique<ObservedMachine>(std::move(machine), judge, emits_ids);
 }
 
 }  // namespace paxos::sim::real

@@ -1,6 +1,6 @@
 // Stands between a real server and its state machine, and tells a CallJudge what the machine is
 // given and what it replies. Clients append the id of each call to its bytes, and this takes the id
-// off again.
+// off again. In a run with disasters, each call also emits its id as an event.
 #pragma once
 
 #include <memory>
@@ -13,6 +13,8 @@ namespace paxos::sim::real {
 
 std::string WithId(std::string call, CallJudge::Id id);
 
-std::unique_ptr<ServiceMachine> Observed(std::unique_ptr<ServiceMachine> machine, CallJudge& judge);
+// Without a judge, it only handles the ids.
+std::unique_ptr<ServiceMachine> Observed(std::unique_ptr<ServiceMachine> machine, CallJudge* judge,
+                                         bool emits_ids);
 
 }  // namespace paxos::sim::real

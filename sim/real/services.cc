@@ -7,6 +7,7 @@
 #include "net/service/certificates.h"
 #include "quorate/service.h"
 #include "sim/real/machine_deployment.h"
+#include "sim/real/os/memory.h"
 #include "sim/real/supervisor.h"
 #include "sim/real/verdict_judge.h"
 
@@ -22,12 +23,27 @@ class Services final : public MachineDeployment {
 
   [[nodiscard]] std::size_t servers() const override { return 3; }
 
-  Status Prepare() const override {
-    Status issued = Issue(Holder::kUser, service::kAdminUser);
-    if (issued.ok()) issued = Issue(Holder::kUser, "user");
-    for (const Server& server : world_.servers)
-      if (issued.ok()) issued = Issue(Holder::kFounder, server.name());
-    return issued;
+  Status Prepare() const override { return IssueAll(""); }
+
+  // A client of another name only times out.
+  [[nodiscard]] Duration TimeToNotice() const override {
+    const auto keeps_name = [](const Disaster& each) {
+      return each.remedy == Disaster::Remedy::kAnew;
+    };
+    return std::ranges::all_of(world_.disasters, keeps_name) ? Duration{}
+                                                             : service::ClientOptions{}.timeout;
+  }
+
+  // A cluster that is restored has its backup's tag in its name, and certificates for that name.
+  Status PrepareAgain(const Disaster& disaster) const override {
+    const auto file = disaster.remedy == Disaster::Remedy::kAnew
+                          ? service::BackupInfo{}
+                          : service::CheckBackup(FileOf(disaster.folder, 0));
+    if (!file) return file.error();
+    if (Status issued = IssueAll(file->tag); !issued.ok()) return issued;
+    const os::InKernel in_kernel;
+    tag_ = file->tag;
+    return Status::Ok();
   }
 
   [[nodiscard]] int Serve(Server& server) const override {
@@ -47,29 +63,46 @@ class Services final : public MachineDeployment {
       if (verdict.state != ServerState::kFailed) OnVerdicts(server, {{NameOf(0), verdict}});
       const bool may_call = world_.is_founded || !world_.has_two_versions;  // see rollout.h
       if (random.Chance(1, 4) && may_call && !world_.is_closing)
-        Send(service, 0, has_questions() && random.Chance(1, 3), random, [](bool) {});
+        Send(service, 0, has_questions() && random.Chance(1, 3), random,
+             [](const Status&, bool) {});
       std::this_thread::sleep_for(milliseconds{250});
     }
     return ExitCodeOf(service.Wait());
   }
 
   Status RunClient(std::size_t client) const override {
-    const auto made = service::Client::Make(OptionsOfUser("user"));
-    if (made) KeepAsking(client, {made->get()});
-    return made ? Status::Ok() : made.error();
+    KeepAsking(client, [this](std::size_t /*group*/) { return OptionsOfUser("user"); });
+    return Status::Ok();
   }
 
  private:
+  [[nodiscard]] std::string NameOf(std::size_t group) const override {
+    return FirstNameOf(group) + tag_;
+  }
+  [[nodiscard]] std::string DirectoryOf(std::size_t /*group*/) const override { return "data"; }
+  [[nodiscard]] std::string FolderOfCertificate(const std::string& holder) const override {
+    return MachineDeployment::FolderOfCertificate(holder + tag_);
+  }
+
   [[nodiscard]] service::ClientOptions OptionsOfUser(const std::string& user) const override {
     service::ClientOptions options = MachineDeployment::OptionsOfUser(user);
     options.cluster = NameOf(0);
     return options;
   }
 
-  Status Issue(Holder holder, const std::string& name) const {
+  Status Issue(Holder holder, const std::string& name, const std::string& tag) const {
     if (!has_tls_) return Status::Ok();
-    return service::IssueCertificate(
-        {FolderOfCertificate("ca"), NameOf(0), holder, name, FolderOfCertificate(name)});
+    return service::IssueCertificate({MachineDeployment::FolderOfCertificate("ca" + tag),
+                                      FirstNameOf(0) + tag, holder, name,
+                                      MachineDeployment::FolderOfCertificate(name + tag)});
+  }
+
+  Status IssueAll(const std::string& tag) const {
+    Status issued = Issue(Holder::kUser, service::kAdminUser, tag);
+    if (issued.ok()) issued = Issue(Holder::kUser, "user", tag);
+    for (const Server& server : world_.servers)
+      if (issued.ok()) issued = Issue(Holder::kFounder, server.name(), tag);
+    return issued;
   }
 
   // A new disk is a new node, and needs a new certificate.
@@ -79,7 +112,8 @@ class Services final : public MachineDeployment {
 
   [[nodiscard]] service::ServiceOptions OptionsOf(const Server& server) const {
     service::ServiceOptions options = DrawServiceOptions(server);
-    options.directory = "data";
+    WatchFences(0, options);
+    options.directory = DirectoryOf(0);
     options.stops_at_signals = true;
     options.tls = FolderOfCertificate(HolderOf(server));
     options.trusts_network = !has_tls_;
@@ -94,7 +128,8 @@ class Services final : public MachineDeployment {
   [[nodiscard]] Result<std::unique_ptr<Service>> Start(
       const Server& server, const service::ServiceOptions& options) const {
     if (server.disk == Server::Disk::kNew) {
-      if (Status issued = Issue(Holder::kJoiner, HolderOf(server)); !issued.ok()) return issued;
+      if (Status issued = Issue(Holder::kJoiner, HolderOf(server), tag_); !issued.ok())
+        return issued;
       return Service::Join(options,
                            {server.Description(), world_.Endpoints(), server.name(), NameOf(0)},
                            MakeMachine(server, 0));
@@ -102,11 +137,16 @@ class Services final : public MachineDeployment {
     if (server.disk == Server::Disk::kFirst) {
       service::Founding founding{NameOf(0), server.name()};
       for (const Server& each : world_.servers) founding.servers.push_back(each.Description());
-      Status made = Service::Init(options, founding);
+      Status made = tag_.empty()
+                        ? Service::Init(options, founding)
+                        : service::Restore(options, founding, FileOf(world_.origin()->folder, 0),
+                                           MakeLeftMachine());
       if (!made.ok() && made.reason() != ErrorReason::kExists) return made;
     }
     return Service::Start(options, MakeMachine(server, 0));
   }
+
+  mutable std::string tag_;  // of the backup with which the cluster has begun
 };
 
 }  // namespace

@@ -14,6 +14,7 @@
 #include "sim/judges/marks.h"
 #include "sim/judges/violation.h"
 #include "sim/machine/rollout.h"
+#include "sim/real/disaster.h"
 #include "sim/real/marks.h"
 #include "sim/real/os/kernel.h"
 #include "sim/real/plan.h"
@@ -54,7 +55,8 @@ struct Server : Unit {
   int failed_starts = 0;      // since it was damaged
   bool was_replaced = false;  // its disk, since it was damaged
   bool wants_new_disk = false;
-  bool is_away = false;  // it is off until its groups are restored elsewhere
+  bool is_away = false;      // it is off until its groups are restored elsewhere
+  bool is_survivor = false;  // it starts with replicas of the instance before
   enum class Disk : std::uint8_t { kFirst, kInUse, kNew };
   Disk disk = Disk::kFirst;
   int new_disks = 0;
@@ -127,6 +129,12 @@ struct World {
   [[nodiscard]] std::string InGroup(std::size_t group) const;
   // The addresses for clients of all servers, with commas.
   [[nodiscard]] std::string Endpoints() const;
+  // The number of the newest instance, whose founders may be starting.
+  [[nodiscard]] std::size_t instance() const { return disasters.size(); }
+  // What has led to it. Null for the first.
+  [[nodiscard]] const Disaster* origin() const {
+    return disasters.empty() ? nullptr : &disasters.back();
+  }
 
   const Plan plan;
   const bool has_small_ports = plan.chance.Of(Subject::kSwarm, 104).Chance(1, 8);  // for clients
@@ -138,8 +146,10 @@ struct World {
   const Server* only_reached = nullptr;  // if such a fault leaves them no other
   bool has_two_versions = false;
   bool is_level_held = false;
-  std::size_t voters_min = 3;  // that a group has had
-  std::string difference;      // between the versions
+  std::size_t voters_min = 3;      // that a group has had
+  std::string difference;          // between the versions
+  bool has_disasters = false;      // set it before the deployment is made
+  std::deque<Disaster> disasters;  // that the cluster has outlived
   bool is_founded = false;
   bool is_in_disaster = false;  // from the loss of whole groups until all is ready again
   bool is_rush = false;         // all clients are busy

@@ -16,7 +16,9 @@
 #include "sim/locks/deal.h"
 #include "sim/locks/order.h"
 #include "sim/real/client_pace.h"
+#include "sim/real/disasters.h"
 #include "sim/real/os/memory.h"
+#include "sim/real/realsim/lock_instances.h"
 #include "sim/real/supervisor.h"
 #include "sim/real/verdict_judge.h"
 
@@ -30,7 +32,16 @@ using Words = std::vector<std::string>;
 // first.
 constexpr std::size_t kLocks = 2;
 constexpr const char* kClusterFile = "cluster.json";
-constexpr const char* kFirstClusterFile = "../tmp/cluster.json";
+constexpr milliseconds kTtlMax{10'000};
+// With what a server adds for its clock, and then with what `lockd restore` adds.
+constexpr const char* kLongestTtl = "11s";
+constexpr Duration kSessionsEnd = seconds{12};
+
+std::string ClusterFileOf(std::size_t instance) {
+  return "../tmp/cluster" + std::to_string(instance) + ".json";
+}
+
+std::string BackupIn(const std::string& folder) { return folder + "/locks.backup"; }
 
 [[noreturn]] void BeLockd(Words words) {
   std::string name = "lockd";
@@ -55,9 +66,9 @@ bool SyncPath(const char* path) {
   return fd >= 0 && is_synced;
 }
 
-bool InstallClusterFile() {
+bool InstallClusterFile(std::size_t instance) {
   std::error_code error;
-  std::filesystem::copy_file(kFirstClusterFile, kClusterFile,
+  std::filesystem::copy_file(ClusterFileOf(instance), kClusterFile,
                              std::filesystem::copy_options::overwrite_existing, error);
   return !error && SyncPath(kClusterFile) && SyncPath(".");
 }
@@ -95,19 +106,13 @@ class LockServers final : public Deployment {
   [[nodiscard]] History history() const override { return history_; }
 
   // ---- servers
-  Status Prepare() const override {
-    Words words{"genesis", "--out", kFirstClusterFile};
-    for (const Server& each : world_.servers)
-      words.insert(words.end(), {"--node", each.Description()});
-    return RunCommand(words) == 0 ? Status::Ok()
-                                  : Status(ErrorCode::kInternal, "genesis has failed");
-  }
+  Status Prepare() const override { return MakeClusterFile(0, {}); }
 
   [[nodiscard]] int Serve(Server& server) const override {
     if (server.disk == Server::Disk::kFirst) {
-      if (!InstallClusterFile()) return ExitCodeOf({ErrorCode::kIo, "no cluster file"});
-      const int made = RunCommand(
-          {"init", "--cluster", kClusterFile, "--name", server.name(), "--dir", "data", "--again"});
+      if (!InstallClusterFile(world_.instance()))
+        return ExitCodeOf({ErrorCode::kIo, "no cluster file"});
+      const int made = RunCommand(WordsForFirstDisk(server));
       if (made != 0 && made != static_cast<int>(locks::ExitCode::kConflict)) return made;
       server.disk = Server::Disk::kInUse;
     }
@@ -133,10 +138,11 @@ class LockServers final : public Deployment {
       PaceOf(client).OnAsking(false);
       const auto session =
           locks::Session::Open({.client = {.endpoints = Endpoints()},
-                                .ttl = milliseconds{random.Between(1'000, 10'000)}});
+                                .ttl = milliseconds{random.Between(1'000, kTtlMax.count())}});
       if (!session) continue;
       PaceOf(client).OnAnswer(false);
-      while (!world_.is_closing && TakeTurn(client, **session, random)) PaceOf(client).Rest(random);
+      const User user{client, **session, world_.instance()};
+      while (!world_.is_closing && TakeTurn(user, random)) PaceOf(client).Rest(random);
     }
     world_.clients[client].waits_since[0] = {};
     return Status::Ok();
@@ -144,10 +150,16 @@ class LockServers final : public Deployment {
 
   void Judge() const override {
     std::optional<Finding> finding = JudgeHistory(history_);
-    const OrderVerdict order = JudgeOrder(history_);
-    if (!finding) finding = order.finding;
-    if (!finding && order.given_up > 0)
-      finding = {"INV-20", "the search for an order was given up"};
+    // Each instance has sessions of its own, whose ids may repeat.
+    for (std::size_t instance = 0; !finding && instance <= world_.instance(); ++instance) {
+      History own;
+      for (std::size_t i = 0; i < history_.deals.size(); ++i)
+        if (instances_[i] == instance) own.deals.push_back(history_.deals[i]);
+      const OrderVerdict order = JudgeOrder(own);
+      finding = order.finding;
+      if (!finding && order.given_up > 0)
+        finding = {"INV-20", "the search for an order was given up"};
+    }
     if (finding) world_.Fail(finding->tag, finding->what);
   }
 
@@ -185,7 +197,67 @@ class LockServers final : public Deployment {
   // The lock judges see each difference that matters.
   Status Verify() const override { return Status::Ok(); }
 
+  // ---- disasters
+  // A session is given up when its TTL is over.
+  [[nodiscard]] Duration TimeToNotice() const override { return kSessionsEnd; }
+
+  Status BackUpAll(const std::string& folder) const override {
+    return SaveState(world_, BackupIn(folder));
+  }
+
+  Status Rescue(const Disaster& disaster) const override {
+    if (!disaster.is_hurried)
+      std::this_thread::sleep_for(disaster.struck + kSessionsEnd - World::now());
+    const Remains remains = RemainsOf(world_, disaster, "data");
+    keeps_until_ = remains.keeps_until;
+    if (disaster.remedy != Disaster::Remedy::kSalvage) return Status::Ok();
+    Words words{"salvage", "--out", BackupIn(disaster.folder)};
+    for (const std::string& source : remains.SourcesWith(BackupIn(disaster.backup.folder)))
+      words.insert(words.end(), {"--from", source});
+    if (remains.may_be_damaged) words.emplace_back("--accept-loss");
+    return RunCommand(words) == 0 ? Status::Ok()
+                                  : Status(ErrorCode::kDamaged, "salvage has failed");
+  }
+
+  Status PrepareAgain(const Disaster& disaster) const override {
+    if (disaster.remedy == Disaster::Remedy::kAnew)
+      return MakeClusterFile(disaster.instance + 1, {});
+    return MakeClusterFile(disaster.instance + 1, {"--from", BackupIn(disaster.folder)});
+  }
+
+  // The servers found the cluster, and the operator looks which values it has.
+  Status FoundAgain(const Disaster& /*disaster*/) const override {
+    const auto observer = locks::Observer::Open({.client = {.endpoints = Endpoints()}});
+    return observer ? outlived_.CheckValues(**observer, keeps_until_) : observer.error();
+  }
+
  private:
+  struct User {
+    std::size_t client = 0;
+    locks::Session& session;
+    std::size_t instance = 0;  // that has opened the session
+  };
+
+  Status MakeClusterFile(std::size_t instance, Words words) const {
+    words.insert(words.begin(), {"genesis", "--out", ClusterFileOf(instance)});
+    for (const Server& each : world_.servers)
+      words.insert(words.end(), {"--node", each.Description()});
+    return RunCommand(words) == 0 ? Status::Ok()
+                                  : Status(ErrorCode::kInternal, "genesis has failed");
+  }
+
+  [[nodiscard]] Words WordsForFirstDisk(const Server& server) const {
+    Words words{"init",        "--cluster", kClusterFile, "--name",
+                server.name(), "--dir",     "data",       "--again"};
+    const Disaster* const origin = world_.origin();
+    if (origin == nullptr || origin->remedy == Disaster::Remedy::kAnew) return words;
+    words.front() = "restore";
+    const std::string stopped = std::to_string((World::now() - origin->struck) / seconds{1}) + "s";
+    words.insert(words.end(), {"--from", BackupIn(origin->folder), "--stopped-for", stopped,
+                               "--longest-ttl", kLongestTtl});
+    return words;
+  }
+
   [[nodiscard]] ClientPace PaceOf(std::size_t client) const { return {world_, client}; }
 
   [[nodiscard]] Words Endpoints() const {
@@ -195,38 +267,38 @@ class LockServers final : public Deployment {
   }
 
   // Takes a lock, holds it and gives it back, or only looks at it. False: the session is lost.
-  bool TakeTurn(std::size_t client, locks::Session& session, Random& random) const {
+  bool TakeTurn(const User& user, Random& random) const {
+    const std::size_t client = user.client;
     const std::size_t lock = random.Below(kLocks);
     const std::string name = "lock" + std::to_string(lock);
     const bool is_question = PaceOf(client).DrawIsQuestion(random);
     const Time asked = World::now();
     PaceOf(client).OnAsking(is_question);
-    if (is_question) {
-      const locks::Query query = locks::GetLock{name};
-      const std::size_t deal = Begin(client, locks::ReadRequest{query});
-      const Result<locks::ReadResult> read = session.ReadIndexed(query);
-      if (read) End(client, deal, *read);
-      return read.has_value();
-    }
-    const locks::OwnerId owner = session.NewOwner();
+    if (is_question) return Read(user, locks::GetLock{name}).has_value();
+    const locks::OwnerId owner = user.session.NewOwner();
     const auto mode = random.Chance(1, 3) ? locks::AcquireMode::kTry : locks::AcquireMode::kWait;
-    const locks::CallResult taken = Call(client, session, locks::Acquire{name, owner, mode});
+    const locks::CallResult taken = Call(user, locks::Acquire{name, owner, mode});
     const auto* const granted = std::get_if<locks::Granted>(&taken);
     if (const auto* const error = std::get_if<locks::CallError>(&taken))
       return error->why == CallFailure::kTimedOut;
     if (granted == nullptr) return true;
     world_.groups[lock].called_at = std::max(world_.groups[lock].called_at, asked);
-    Hold(session, {client, name, granted->token.value()}, random);
+    if (world_.has_disasters) outlived_.OnGranted(user.session, user.instance, granted->token);
+    Hold(user, {client, name, granted->token.value()}, random);
     PaceOf(client).OnAsking(false);
     return std::holds_alternative<locks::Released>(
-        Call(client, session, locks::Release{name, owner, granted->token}));
+        Call(user, locks::Release{name, owner, granted->token}));
   }
 
   // The client believes for as long as the session says that its locks are valid. That may be over
-  // when the grant arrives.
-  void Hold(locks::Session& session, Belief belief, Random& random) const {
+  // when the grant arrives. Nothing can end a belief that a hurried operator has not waited for.
+  void Hold(const User& user, Belief belief, Random& random) const {
+    locks::Session& session = user.session;
+    const auto is_overtaken = [&] {
+      return user.instance < world_.instance() && world_.disasters[user.instance].is_hurried;
+    };
     belief.begin = belief.end = World::now();
-    if (session.remaining() <= Duration{}) return;
+    if (session.remaining() <= Duration{} || is_overtaken()) return;
     std::size_t place = 0;
     {
       const os::InKernel in_kernel;
@@ -236,41 +308,65 @@ class LockServers final : public Deployment {
     for (const Time until = belief.begin + LogUniform(random, milliseconds{1}, seconds{3});
          World::now() < until; std::this_thread::sleep_for(milliseconds{25})) {
       const Time before = World::now();
-      if (session.remaining() > Duration{}) history_.beliefs[place].end = before;
+      if (session.remaining() > Duration{} && !is_overtaken()) history_.beliefs[place].end = before;
+      CheckIsNotRenewed(user);
     }
   }
 
-  locks::CallResult Call(std::size_t client, locks::Session& session,
-                         const locks::Operation& operation) const {
+  void CheckIsNotRenewed(const User& user) const {
+    if (user.instance == world_.instance()) return;
+    const Duration left = user.session.remaining();
+    if (left > Duration{} &&
+        World::now() + left > world_.disasters[user.instance].struck + kSessionsEnd)
+      world_.Fail("OUTLIVED", "a session was renewed after the end of its instance");
+  }
+
+  Result<locks::ReadResult> Read(const User& user, const locks::Query& query) const {
+    const std::size_t deal = Begin(user, locks::ReadRequest{query});
+    Result<locks::ReadResult> read = user.session.ReadIndexed(query);
+    if (read) End(user, deal, *read);
+    return read;
+  }
+
+  locks::CallResult Call(const User& user, const locks::Operation& operation) const {
     locks::CallRequest request;
-    request.session = session.id();
+    request.session = user.session.id();
     request.operation = operation;
-    const std::size_t deal = Begin(client, request);
-    locks::CallResult result = session.Call(operation, {.timeout = seconds{3}});
-    End(client, deal, result);
+    const std::size_t deal = Begin(user, request);
+    locks::CallResult result = user.session.Call(operation, {.timeout = seconds{3}});
+    End(user, deal, result);
     return result;
   }
 
-  std::size_t Begin(std::size_t client, const locks::RequestBody& request) const {
+  std::size_t Begin(const User& user, const locks::RequestBody& request) const {
     const os::InKernel in_kernel;
+    instances_.push_back(user.instance);
     Deal& deal = history_.deals.emplace_back(*DealOf(request));
-    deal.client = client;
+    deal.client = user.client;
     deal.invoked = World::now();
     return history_.deals.size() - 1;
   }
 
-  void End(std::size_t client, std::size_t place, const locks::CallResult& result) const {
+  void End(const User& user, std::size_t place, const locks::CallResult& result) const {
     Deal& deal = history_.deals[place];
     deal.returned = World::now();
     NoteResult(result, deal);
     if (std::holds_alternative<locks::CallError>(result)) return;
     const bool is_read = deal.deed == Deed::kGet;
-    PaceOf(client).OnAnswer(is_read);
+    // A read needs no session, and its client is told by a counter that the cluster is another.
+    if (user.instance != world_.instance() && (!is_read || user.session.cluster_changes() == 0))
+      world_.Fail("OUTLIVED", "a session of an earlier instance is served: " + ToText(deal));
+    instances_[place] = world_.instance();
+    PaceOf(user.client).OnAnswer(is_read);
     ++(is_read ? world_.counts.answers : world_.counts.calls);
   }
 
   World& world_;
   mutable History history_;
+  mutable std::vector<std::size_t>
+      instances_;  // of each deal: that has answered it, or else has its session
+  mutable LockInstances outlived_{world_};
+  mutable Time keeps_until_{};  // Remains::keeps_until of the last disaster
 };
 
 }  // namespace

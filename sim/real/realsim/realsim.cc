@@ -24,6 +24,13 @@ int main(int argc, char** argv) {
     return (has_hosts ? MakeHosts : MakeServices)(world, banks::DrawUpgrade(world.plan.chance));
   });
   versions.percent = 10;
-  return RunCommandLine(Workloads("realsim", {hosts, services, locks, fleet, versions}),
+  WorkloadKind disasters = RealKind("disasters", [](World& world) {
+    world.has_disasters = true;
+    const std::uint64_t kind = world.plan.chance.Of(Subject::kShare, 1).Below(3);
+    if (kind == 0) return MakeLockServers(world);
+    return (kind == 1 ? MakeHosts : MakeServices)(world, DrawLedger(world.plan));
+  });
+  disasters.percent = 10;
+  return RunCommandLine(Workloads("realsim", {hosts, services, locks, fleet, versions, disasters}),
                         {argv + 1, argv + argc});
 }

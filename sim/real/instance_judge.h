@@ -1,0 +1,51 @@
+// The judge of what outlives an instance of a cluster (disaster.h).
+//
+//   FENCE     A lock's token or a leader's fence is not above all that earlier instances have
+//   given. OUTLIVED  A client that has used an earlier instance is served by a cluster that was
+//   made anew.
+//             If the operator has deleted the group first, that may happen after an error. Or a
+//             client is told of another cluster, although there has been none.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "sim/real/world.h"
+
+namespace paxos::sim::real {
+
+// Of one sequence of tokens or fences. It is in the shared heap.
+class FenceJudge {
+ public:
+  explicit FenceJudge(World& world) : world_(world) {}
+
+  // `what`: "the token", or "in group 1, the fence".
+  void OnGiven(std::size_t instance, const std::string& what, std::uint64_t number);
+
+ private:
+  World& world_;
+  std::map<std::size_t, std::uint64_t> highest_;  // by instance
+};
+
+// Of one client object, in its process.
+class ClientJudge {
+ public:
+  explicit ClientJudge(World& world) : world_(world) {}
+
+  void OnServed();
+  // An error has said that the cluster is another one.
+  void OnToldOfAnother(const Status& error);
+  void OnToldOfOldPosition() { was_told_ = true; }
+
+ private:
+  World& world_;
+  // Until all is ready, it may meet what is left of the instance before.
+  const bool is_made_in_disaster_ = world_.is_in_disaster;
+  const std::size_t made_in_ = world_.instance();
+  std::optional<std::size_t> used_;
+  bool was_told_ = false;  // since it was served by that instance
+};
+
+}  // namespace paxos::sim::real
