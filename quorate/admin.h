@@ -69,9 +69,9 @@ struct SalvageOptions {
 
 struct SalvageInfo {
   BackupInfo backup{};
-  Ballot ballot{};  // the highest in which the server has accepted or learned an entry
-  Slot end{};       // the state's last slot
-  Slot chosen{};    // how far the server knew the log to be chosen
+  Ballot ballot{};                         // in which the state's last entry was first proposed
+  Slot end{};                              // the state's last slot
+  Slot chosen{};                           // how far the server knew the log to be chosen
   std::vector<std::string> warnings{};     // what else may be missing or wrong
   std::string source{};                    // the directory or backup that was taken
   std::vector<std::string> passed_over{};  // each other one, and why

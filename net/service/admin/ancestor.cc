@@ -14,8 +14,9 @@ constexpr const char* kAncestorFile = "ancestor";
 
 Status NoteAncestor(const std::string& directory, const SnapshotInfo& backup) {
   std::string sealed;
-  storage::SealTo(kAncestorFile, Ancestor{backup.position.instance.id, ChecksumOf(backup)},
-                  &sealed);
+  const Ancestor ancestor{backup.position.instance.id, ChecksumOf(backup),
+                          backup.position.last_index};
+  storage::SealTo(kAncestorFile, ancestor, &sealed);
   return storage::ReplaceFile(directory + "/" + kAncestorFile, sealed);
 }
 

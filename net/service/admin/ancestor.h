@@ -16,9 +16,10 @@ namespace paxos::service::detail {
 struct Ancestor {
   InstanceId instance{};     // 0: the backup does not say
   std::uint32_t backup = 0;  // its ChecksumOf
+  CommandIndex last_index{};
 
   friend bool operator==(const Ancestor&, const Ancestor&) = default;
-  friend PAXOS_SERIALIZE(Ancestor, instance, backup);
+  friend PAXOS_SERIALIZE(Ancestor, instance, backup, last_index);
 };
 
 Status NoteAncestor(const std::string& directory, const SnapshotInfo& backup);

@@ -22,12 +22,22 @@ bool Descends(const StateFacts& heir, const StateFacts& from) {
          (from.instance != InstanceId{} && heir.ancestor->instance == from.instance);
 }
 
-// Null if there is none.
-const StateCandidate* HeirOf(const StateCandidate& old, const std::vector<StateCandidate>& all) {
-  const auto heir = std::ranges::find_if(all, [&](const StateCandidate& each) {
-    return &each != &old && IsSound(each) && Descends(each.facts, old.facts);
-  });
-  return heir != all.end() ? &*heir : nullptr;
+// A restore from the wrong backup, which was noticed before it served.
+bool IsBehindItsAncestor(const StateFacts& heir, const StateFacts& from) {
+  return heir.ancestor && Descends(heir, from) && heir.ballot == Ballot{} &&
+         heir.ancestor->last_index < from.last_index;
+}
+
+// Step 2. Empty if no other state displaces it.
+std::string WhyDisplaced(const StateCandidate& one, const std::vector<StateCandidate>& all) {
+  for (const StateCandidate& other : all) {
+    if (&other == &one || !IsSound(other)) continue;
+    if (IsBehindItsAncestor(one.facts, other.facts))
+      return "it has never run, and its backup is older than " + other.name;
+    if (Descends(other.facts, one.facts) && !IsBehindItsAncestor(other.facts, one.facts))
+      return "a restore has replaced its cluster by that of " + other.name;
+  }
+  return "";
 }
 
 template <class Id>
@@ -113,6 +123,10 @@ Status Weigh(const StateCandidate& other, const StateCandidate& taken, const Cho
     if (IsSound(other) && other.facts.last_index > taken.facts.last_index)
       return {ErrorCode::kConflict, unsure + ", and the one with the later log has fewer " +
                                         "commands. To take either, " + options.how_to_pick};
+    // No log gets so long: the numbers of that one began at the clock.
+    constexpr std::uint64_t kCommandsMax = std::uint64_t{1} << 44;
+    if (IsSound(other) && other.facts.last_index + kCommandsMax < taken.facts.last_index)
+      return {ErrorCode::kConflict, unsure + ". To take either, " + options.how_to_pick};
     choice.warnings.push_back(unsure);
   }
   const std::string defect = DefectOf(other);
@@ -135,9 +149,8 @@ Result<StateChoice> ChooseNewest(const std::vector<StateCandidate>& candidates,
   Candidates latest;
   Candidates sound;
   for (const StateCandidate& each : candidates) {
-    if (const StateCandidate* const heir = HeirOf(each, candidates)) {
-      choice.reasons.push_back(each.name + " is passed over: a restore has replaced its cluster " +
-                               "by that of " + heir->name);
+    if (const std::string why = WhyDisplaced(each, candidates); !why.empty()) {
+      choice.reasons.push_back(each.name + " is passed over: " + why);
       continue;
     }
     latest.push_back(&each);

@@ -2,12 +2,13 @@
 // AdminClient::Restore all go by this rule:
 //
 //   1. A state that may be wrong is left out: one that has differed, forked or been condemned.
-//   2. So is each state of a cluster that another was restored from. All others must be of one
-//      cluster.
+//   2. So is each state of a cluster that another was restored from, unless the restored one
+//      has never run and its backup is older. All others must be of one cluster.
 //   3. So is a state that ends before a slot that another knows to be chosen. If that leaves none,
 //      the one that ends last is taken.
 //   4. Of the rest, the highest ballot wins, and then the highest command. The command alone would
-//      favor a deposed leader's long tail, which was never chosen.
+//      favor a deposed leader's long tail, which was never chosen. The ballot is the first one of
+//      the last entry [V1], since a later leader may have repeated only a part of a log.
 //   5. The choice is refused if a source that is damaged, or was left out in step 1, may have had
 //      calls that the winner lacks.
 //

@@ -120,12 +120,13 @@ class Salvager {
     facts.genesis = disk_.identity.genesis;
     facts.ancestor = ReadAncestor(disk_.directory);
     facts.chosen = chosen_;
-    facts.ballot = state->ballot;
     facts.reach = std::max(state->last, state->end.mark);
     if (!taken_.has_log || contradicts_anchor_ || !journal_loss_.empty()) facts.reach.reset();
     facts.loss = DescribeLoss(*state);
     facts.has_forked = !ReadForkNote(disk_.directory).empty();
     facts.fault = DescribeFault();
+    // Of a state that is not whole and sound, what counts is how much it may have had.
+    if (!facts.loss.empty() || !facts.fault.empty()) facts.ballot = state->ballot;
     if (!facts.loss.empty()) Warn(facts.loss);
     WarnOf(*state);
     facts.warnings = warnings_;

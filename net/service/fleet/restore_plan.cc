@@ -73,12 +73,14 @@ bool HasTakenPlaceOf(const Survey& survey, const std::string& name, const Living
                           survey.known.HasEnded(name, *backup.instance));
 }
 
-// Those that a restore has ended, which was then interrupted. None if any has a successor.
+// Those that were abandoned, or that a restore has ended which was then interrupted. None if any
+// has a successor.
 std::vector<LivingInstance> ReplacedInstancesOf(const Survey& survey, const std::string& name) {
   std::vector<LivingInstance> replaced;
   const std::uint64_t last = LastEpochOf(survey, name);
   for (const auto& [key, record] : survey.known.InstancesOf(name))
-    if (key.epoch == last && record.fate == Fate::kReplaced) replaced.push_back({key, record});
+    if (key.epoch == last && (record.fate == Fate::kReplaced || record.fate == Fate::kAbandoned))
+      replaced.push_back({key, record});
   return replaced;
 }
 
@@ -213,8 +215,13 @@ std::vector<std::string> LostGroupsWithSurvivors(const Survey& survey) {
     const auto stands = [&](const LivingInstance& each) {
       return HasMostDirectories(each) && !IsHalfRestored(survey, name, each);
     };
-    return std::ranges::any_of(LivingInstancesOf(survey, name), stands) ||
-           SurvivorsOf(survey, name).empty();
+    const auto is_abandoned = [](const LivingInstance& each) {
+      return each.record.fate == Fate::kAbandoned;
+    };
+    const std::vector<LivingInstance> living = LivingInstancesOf(survey, name);
+    if (living.empty() && std::ranges::any_of(ReplacedInstancesOf(survey, name), is_abandoned))
+      return true;  // it comes back by its backup or its name
+    return std::ranges::any_of(living, stands) || SurvivorsOf(survey, name).empty();
   });
   return {names.begin(), names.end()};
 }

@@ -76,17 +76,22 @@ Status RestoreSource::Add(const Survivor& survivor) {
     const Status& why = facts.error();
     if (why.code() == ErrorCode::kUnavailable) return why.Annotate("host " + host.self.name);
     if (why.code() == ErrorCode::kNotFound) return Status::Ok();
+    // What an earlier run has set aside on a host of 0.6, that run has given up.
     const bool cannot_salvage = why.code() == ErrorCode::kInvalidArgument;
-    if (cannot_salvage && IsKnownToBeOlder(survivor)) return Status::Ok();
+    if (cannot_salvage && host.ReplicaOf(group_) == nullptr) return Status::Ok();
     replica.trouble = why;
   } else if (paxos::detail::AreOtherInstances(facts->instance, survivor.instance.id)) {
     replica.trouble = {ErrorCode::kForeign, "it is of another group of that name"};
   } else {
     replica.facts = *std::move(facts);
     // The register knows of each earlier instance, and a directory only of the last.
+    const std::optional<Ancestor>& known = replica.facts.ancestor;
     if (backup_.file && backup_.instance && backup_.instance->epoch < survivor.instance.epoch &&
-        survey_.known.HasEnded(group_, *backup_.instance))
-      replica.facts.ancestor = Ancestor{backup_.instance->id, backup_.file->facts.checksum};
+        survey_.known.HasEnded(group_, *backup_.instance) &&
+        !(known && known->instance != InstanceId{} && known->instance == backup_.instance->id)) {
+      const StateFacts& file = backup_.file->facts;
+      replica.facts.ancestor = Ancestor{backup_.instance->id, file.checksum, file.last_index};
+    }
   }
   candidates_.push_back(std::move(replica));
   holders_.push_back(&host);

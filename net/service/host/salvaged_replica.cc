@@ -46,9 +46,10 @@ Status SalvagedReplica::Write(const InstanceKey& instance, const ServiceOptions&
   if (!found) {
     Erase();
     const Status& why = unmade.ok() ? found.error() : unmade;
-    // That code would say that this host does not know the request.
-    return why.code() == ErrorCode::kInvalidArgument ? Status(ErrorCode::kConflict, why.message())
-                                                     : why;
+    // These codes would say that this host does not know the request, or has no state.
+    const bool misleads = why.code() == ErrorCode::kInvalidArgument ||
+                          (why.code() == ErrorCode::kNotFound && !unmade.ok());
+    return misleads ? Status(ErrorCode::kConflict, why.message()) : why;
   }
   facts = Encode(*found);
   return Status::Ok();

@@ -111,6 +111,20 @@ TEST(NewestStateTest, ARestoredClusterIsNewerThanAllOfItsAncestor) {
   EXPECT_EQ(Taken({State("a", {5, 90, 90}), founder}), "refused");
 }
 
+TEST(NewestStateTest, ARestoredClusterThatHasNeverRunIsOnlyAsNewAsItsBackup) {
+  StateCandidate founder = State("b", {1, 1, 1, 0});
+  founder.facts.ballot = {};
+  founder.facts.ancestor = Ancestor{InstanceId{1}, 7, CommandIndex{50}};
+  EXPECT_EQ(Taken({State("a", {5, 90, 90}), founder}), "a");
+  EXPECT_EQ(Taken({State("a", {5, 50, 50}), founder}), "b");
+}
+
+TEST(NewestStateTest, ANewClusterDoesNotBeatABackupWithoutAnInstanceId) {
+  StateCandidate empty = State("b", {1, 95, 95});
+  empty.facts.last_index = CommandIndex{1'800'000'000'000'000};
+  EXPECT_EQ(Taken({State("old", {1, 90, 90, 0}), empty}), "foreign");
+}
+
 TEST(NewestStateTest, ABackupWithoutAnInstanceIdMustFitTheOrderOfCommands) {
   const StateCandidate old = State("old", {1, 90, 90, 0});
   StateCandidate restored = State("b", {1, 5, 5});

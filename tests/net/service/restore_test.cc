@@ -266,6 +266,16 @@ TEST_F(RestoreTest, AReplicaThatIsNewerThanTheBackupIsTaken) {
   }
 }
 
+TEST_F(RestoreTest, AnAbandonedGroupComesBackFromItsReplica) {
+  LeaveNewerReplica();
+  ASSERT_TRUE(Eventually([&] {
+    return Admin(milliseconds{300})->Abandon("one", AdminClient::Loss::kMajority).has_value();
+  }));
+  EXPECT_EQ(*Admin()->Restore({}), Names{});
+  EXPECT_EQ(MessageOf(Admin()->Restore({Backups()})), "no error");
+  EXPECT_EQ(Count("one"), "2");
+}
+
 TEST_F(RestoreTest, ABackupThatIsNewerThanTheReplicaIsTaken) {
   Create({"one"}, "abc");
   StopHost('a');
