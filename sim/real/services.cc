@@ -25,7 +25,7 @@ class Services final : public MachineDeployment {
 
   Status Prepare() const override { return IssueAll(""); }
 
-  // A client of another name only times out.
+  // A client whose certificate has another name may only time out.
   [[nodiscard]] Duration TimeToNotice() const override {
     const auto keeps_name = [](const Disaster& each) {
       return each.remedy == Disaster::Remedy::kAnew;

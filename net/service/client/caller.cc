@@ -315,7 +315,7 @@ void Caller::Connect(const paxos::Connect& wish) {
 }
 
 void Caller::Disconnect() {
-  is_link_up_ = false;
+  is_accepted_ = is_link_up_ = false;
   connection_.Close();
 }
 
@@ -323,6 +323,7 @@ void Caller::OnAccepted(ServerKind server) {
   errors_.OnConnected();
   announcer_.OnConnected();
   attempts_ = 0;
+  is_accepted_ = true;
   members_report_.clear();
   is_instance_owed_ = server == ServerKind::kChecksTies;
   is_server_older_ = !is_instance_owed_;
@@ -397,7 +398,12 @@ Status Caller::OnResponse(std::string_view payload) {
 
 void Caller::Lose(const Status& why) {
   errors_.OnLost(why);
-  is_link_up_ = false;
+  // A standalone service gets a new name when it is restored.
+  const bool has_other_name = !is_accepted_ && why.code() == ErrorCode::kForeign &&
+                              why.reason() == ErrorReason::kUnspecified;
+  if (has_other_name && guard_.instance() != InstanceId{})
+    static_cast<void>(guard_.OnStranger(endpoint_));
+  is_accepted_ = is_link_up_ = false;
   calls_.OnDisconnected(net::Now(), link_);
 }
 

@@ -136,7 +136,8 @@ class Caller final : private net::TurnHandler {
   std::string home_;
   const Caller* guide_ = nullptr;
   bool is_instance_owed_ = false;  // by this connection's server
-  bool is_server_older_ = false;   // than instance ids
+  bool is_accepted_ = false;
+  bool is_server_older_ = false;  // than instance ids
   detail::InstanceGuard guard_;
   bool is_link_up_ = false;
   std::string members_report_;        // the newest on this connection

@@ -8,8 +8,8 @@ namespace {
 Status ErrorOfStranger(const std::string& endpoint) {
   return {ErrorCode::kForeign,
           endpoint +
-              " belongs to another cluster of the same name, which lacks the data that this client "
-              "has used. Restore that data, or make a new client"};
+              " belongs to another cluster of the same name, or of a new one. Restore the data "
+              "that this client has used, or make a new client"};
 }
 
 }  // namespace

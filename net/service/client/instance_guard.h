@@ -25,6 +25,8 @@ class InstanceGuard {
   // After an error, leave the server at `endpoint`.
   Status OnEpoch(const std::string& endpoint, std::uint64_t epoch);
   Status OnInstance(const std::string& endpoint, InstanceId told);
+  // Also for a server that has refused the name of the client's cluster.
+  Status OnStranger(const std::string& endpoint);
 
   // If the client has requests, all of them must end with this error.
   [[nodiscard]] bool has_error() const { return has_successor_ || !dead_end_.empty(); }
@@ -32,8 +34,6 @@ class InstanceGuard {
   Status TakeError();
 
  private:
-  Status OnStranger(const std::string& endpoint);
-
   InstanceId instance_{};
   std::uint64_t epoch_ = 0;
   std::set<std::string> strangers_;  // met since the last server of its own cluster

@@ -253,6 +253,16 @@ TEST_F(SuccessorTest, N3_NorDoTwoRestoresOfOneBackup) {
   ExpectNothingRepeats();
 }
 
+TEST_F(SuccessorTest, N3_AClientOfTheOldNameIsToldWithoutATimeLimit) {
+  FoundAlone('a');
+  const auto client = QuietClient(ClientAddress('a'));
+  Subscription events(*client, "", *client->AskForEventPosition().get());
+  Destroy('a');
+  RestoreAlone();
+  EXPECT_EQ(events.Next().get().error().reason(), ErrorReason::kFellBehind);
+  EXPECT_TRUE(IsRefused(Ring(*client)));
+}
+
 TEST_F(SuccessorTest, E1_WhoReadsFromTheBeginningIsToldOfTheEventsBeforeTheRestore) {
   RestoreAlone();
   const Result<EmittedEvent> event = Subscription(*services_.at('a'), "", {}).Next().get();
