@@ -31,6 +31,10 @@
 // stops the stop tokens of all locks. A Lock that was received and dropped, as by the loser of
 // Asio's `||`, is destroyed as usual, which leaves a durable lock behind. What AsyncCall takes has
 // no handle, and is the caller's to give back.
+//
+// Treat a lock as shared from the call of AsyncDowngrade on, since the servers may admit readers
+// before the handler runs. A handler without an executor runs on any of the library's threads, and
+// may destroy a Lock.
 #pragma once
 
 #include <chrono>

@@ -12,6 +12,10 @@
 //       back by the client.
 //
 // Each call gets exactly one Completion. The options say how many there may be.
+//
+// A call that can change something is finished in the background when its caller gives up, since a
+// lock could otherwise stay held. A release too many is refused because it could undo an acquire
+// that has no answer yet.
 #pragma once
 
 #include <chrono>

@@ -35,6 +35,8 @@ class Lock {
   // Asked to stop when validity ends, for good: even if the session is confirmed again, the
   // critical section that was told to stop has stopped. The same happens to all locks of the
   // session when one of them may be gone because its Downgrade or its Transaction got no answer.
+  // It does not wait for a server to report the loss, since that can come seconds after another
+  // client has got the lock. A release requests no stop.
   [[nodiscard]] std::stop_token stop_token() const;
 
   // Of name(), as Upgrade and Downgrade have left it.

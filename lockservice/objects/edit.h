@@ -68,6 +68,7 @@ struct Branch {
 // A put with another lease moves a hold in X there, with its token, so no waiter comes between.
 // That needs a comparison as for `is_guarded`, a hold that nothing else depends on, and two leases
 // that wait for nothing. A key in R keeps its lease, since it keeps its place in the recipe.
+// A restarted Patroni moves its leader key in this way while it still leads.
 //
 // An edit makes at most one new claim or move.
 struct KeyClaim {

@@ -4,6 +4,9 @@
 // An owner is (session, owner id). What one grant gives it on one name is a *hold*. A hold keeps
 // its token and its mode until it is given back, and an owner's holds never exclude each other.
 // So to upgrade, take X while you hold S; to downgrade, take S and give X back.
+//
+// An owner may have several holds on one lock, such as an intention hold on a table for each of two
+// rows. Each has its own token, so a client can give back exactly what one call took.
 #pragma once
 
 #include <chrono>

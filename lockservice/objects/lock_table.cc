@@ -14,6 +14,43 @@ namespace {
 
 using paxos::LateReply;
 
+// The layouts of a snapshot are named after machine levels. A server writes the oldest layout that
+// can hold the state, but never that of level 1. paxos/codec/archive.h encodes the parts, and
+// tests/lockservice/golden fixes the bytes.
+//
+//   opened   80 00 00 | token of the opening | any of the following
+//   level 1  newest token | locks: name, Holder, waiters: (position, Waiter)
+//   level 2  80 00 | 2 | last index | newest token | revoked sessions
+//            | locks: name, its newest token, holds: (Holder, mode, state, HoldExtras or none),
+//              waiters: LockRequest
+//            | values: name, bytes, version, session | last forgotten position | events
+//   level 3  80 00 | 3 | as level 2, and between locks and values: leases: LeaseFacts
+//            | their waits: (lease, index of the command), (session, seq) of the call to answer
+//   level 4  80 00 | 4 | as level 3, and then sections, each after its number | 0
+//            1: for each lease its last renewal, and 1 if undisputed + 2 if contested
+//               | marked names, the oldest first
+//            2: the values that are saved notes: name, owner id, token
+//            3: origins: session or lease, Origin, whether it has ended
+//   level 5  80 00 | 5 | as level 4 without section 2, and in place of the values: keys: KeyRecord
+//            | last forgotten revision | changes: revision, index, the record before and after
+//            4: leases that were resumed, and how often
+//   level 6  80 00 | 6 | as level 5
+//            5: named holders: lease, lock, note, owner id, whether it is queued
+//               | releases: request, whether entries were left
+//   level 7  80 00 | 7 | as level 6
+//            6: waiting contenders: lock, token | Redis master: epoch, node
+//               | marked keys, the oldest first
+//   level 8  80 00 | 8 | as level 7
+//            7: excused keys, the oldest first
+//   level 9  80 00 | 9 | as level 8
+//            8: Redis leases: id, whether shortened, whether eased, rewritten names, whether a
+//               counter | refusals: name, time
+//
+// A name or key is *marked* if its last grant expired or was broken at once. A lease is
+// *contested*, and a key *excused*, if a door has refused to free its lock. A Redis lease is
+// *eased* once it is renewed after that, and a hold is *rewritten* if its note is newer than its
+// token.
+
 // The layout below kObjectsLevel begins with a token, and no number is written as these two bytes.
 constexpr std::string_view kLayoutFollows{"\x80\x00", 2};
 // In place of a layout: the opening token follows, and then a snapshot of any layout.

@@ -19,6 +19,7 @@ namespace lockservice {
 // An operation that also records where its caller comes from: for the lease that it opens if it is
 // a LeaseCall, and else for the calling session. It needs kOriginsLevel. Servers make it of what
 // clients ask, and under access rules only servers may send it. force.h has a second use.
+// So an origin costs no extra command, and clients of older versions get one too.
 struct Traced {
   static constexpr const char* kName = "Traced";
   using Inner = std::variant<Acquire, Take, Transact, LeaseCall>;

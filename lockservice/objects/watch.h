@@ -3,6 +3,9 @@
 //
 //   state = read(ListValues{"jobs/"});                 after = EndOf(state.index)
 //   page = read(ReadEvents{"jobs/", true, after, ..});   after = page.through, and again
+//
+// Each request names the position to go on from, so the same request resumes a watch after a lost
+// connection. A stream would need a separate way to resume.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,10 @@
 // Which nodes contend for a lock [S34], by their names, and how their placeholders are named.
+//
+// A hand-written recipe may filter nodes by name, so its placeholder copies the contender's name,
+// with two changes. Ids, numbers, and the digits of any word with three or more digits become
+// zeros, so that the client does not take the placeholder for its own node. And "read" becomes
+// "write", so that readers wait too. Words and numbers that the lock's path has too stay as they
+// are, as in /orders/4711/order-4711-lock-. See also AliasOf.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,7 @@
 // The watches of all connections of a door. They follow the history of this server's keys, so each
 // connection hears of changes in the order in which they were made.
+//
+// leasing/key_follower.h would not do, since it wakes each watcher to read its changes separately.
 #pragma once
 
 #include <cstddef>

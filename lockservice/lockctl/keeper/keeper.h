@@ -19,6 +19,9 @@
 //
 // Signals that ask the keeper itself to end, and SIGUSR1 and SIGUSR2, go to CMD and all that is its
 // own.
+//
+// The alternatives fall short: the kernel's parent-death signal reaches neither CMD's children nor
+// a process that changes its user, and not everybody may create cgroups.
 #pragma once
 
 #include <string>

@@ -7,6 +7,9 @@
 // Of these, the largest values go first, and their names stay:
 //
 //   forgotten_here()       older changes       forgotten()        the history        newest()
+//
+// There is no quota per user. Quotas would need a new snapshot layout, and would leave gaps in the
+// changes that a read at an old revision must undo.
 #pragma once
 
 #include <cstddef>

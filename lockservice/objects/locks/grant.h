@@ -4,6 +4,26 @@
 // it, or waits in its queue; behind the last one it is granted. It keeps only smaller names while
 // it waits, so requests cannot block one another in a circle. Nobody passes a waiter, except an
 // owner that has a hold on the lock already.
+//
+// A request *fits* if its mode goes with the holds of all other owners, and enough permits are
+// free. It gets the lowest free places. A hold *covers* a request if its mode allows all that the
+// request's does.
+//
+//   at a name                            the request
+//   nobody waits, and it fits            reserves the name
+//   its owner has a hold that covers it  reserves the name, even if others wait
+//   its owner has a weaker hold          reserves the name if it fits, or waits before all others
+//   otherwise                            waits at the end of the queue
+//
+// A try passes waiters only in the second case. An owner cannot change its permits or its durable
+// hold by asking again, so more permits need another owner id. A durable owner (S18) that comes
+// back before its old session has ended waits, and others queue after it. Unless it asks for
+// exactly the old names and modes, a request that would wait for the old grant is refused, since it
+// would wait for ever.
+//
+// Waiters are served from the front for as long as they fit. One command serves only so many, and
+// Ticks serve the rest, 10 ms apart. Never put off are an Acquire (S31), a take-over, and the other
+// waits of an owner that was just served.
 #pragma once
 
 #include <cstddef>

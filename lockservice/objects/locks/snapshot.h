@@ -1,4 +1,4 @@
-// Locks as bytes, and back. docs/internals/lock-service.md draws the layouts. What is loaded is
+// Locks as bytes, and back. objects/lock_table.cc draws the layouts. What is loaded is
 // checked for what no sequence of commands leads to.
 #pragma once
 

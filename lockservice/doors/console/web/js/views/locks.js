@@ -1,4 +1,6 @@
 // The list of locks. The server searches and sorts, and only one page is ever loaded.
+// It polls instead of following events, since waits emit none, and a page costs the same however busy
+// the cluster is.
 import {announce, byId, h, update} from '../dom.js';
 import {addressOf} from '../route.js';
 import {count, number, userText} from '../text.js';
