@@ -4,6 +4,12 @@
 //
 // Asio's handlers only put a descriptor into the queue, so any thread may run them. A wait begins
 // after the turn that asked for it. So a sender that always has more is read once in a turn.
+//
+// Asio only waits. These of its parts are not used:
+//  - async_read_some needs a buffer for each connection, where ours all share one.
+//  - Its sockets stay open across exec, and stay in epoll while a forked process has them.
+//  - Its TLS stream takes 68 KiB for each connection.
+//  - wake_timer.h, inbox.h and signals.h say why they replace its timers, post and signal_set.
 #pragma once
 
 #include <cstdint>

@@ -5,6 +5,8 @@
 //
 // The zeros fill the payload up to kFrameHeaderBytes for each item. So one read from a socket
 // brings no more requests than it can without batches, and a turn stays as short.
+//
+// A server sends batches only on a connection on which it has received one.
 #pragma once
 
 #include <cstddef>

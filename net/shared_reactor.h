@@ -10,6 +10,10 @@
 // in the pools until it has been quick for a while.
 //
 // A Runtime becomes a tenant by being made on io().
+//
+// Even a post within a reactor takes a mutex, since the standby can take over in the middle of any
+// callback, and must then find all that the callback has posted. The mutexes take about 2 % of a
+// busy host's time.
 #pragma once
 
 #include <atomic>

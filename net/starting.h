@@ -1,6 +1,10 @@
 // [N2] How a server shows that it is starting: it takes its peers' connections, and does not answer
 // yet. A peer that did not stop cleanly then waits longer for it (paxos/liveness/absences.h) than
 // for a server that refuses connections. It needs no frame, so every release can be the dialer.
+//
+// A Host shows it while it replays its journal, and for each group until that group has started. If
+// the program starts the groups itself, a group counts from its Host::Start on. A Node with fixed
+// members does not see a lower id starting, since it does not dial that peer.
 #pragma once
 
 #include <chrono>

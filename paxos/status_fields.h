@@ -4,6 +4,9 @@
 //
 // On the wire, each field has a tag. A reader skips the tags that it does not know, and notes in
 // NodeStatus::unknown the fields that have not come.
+//
+// Only a host's summary is written by hand, since each of its figures needs its own rule for many
+// groups.
 #pragma once
 
 #include <cstdint>

@@ -9,6 +9,9 @@
 // The file `anchor` has two places of 4096 bytes. A write never goes to the place that was synced
 // last, so one that is cut short leaves that place. Each holds the length of what follows (u16,
 // little endian), a sealed Anchor (seal.h, its name is "anchor") and zeros.
+//
+// A note names only a synced write, so a write that a power loss tears refuses nobody. Notes begin
+// when a change to one voter is chosen, and end when a second voter is in force.
 #pragma once
 
 #include <memory>

@@ -26,7 +26,7 @@ struct StorageOptions {
 
   // What LevelDB gathers in memory, and in one log file, before it writes a table file. Twice this
   // can be in use while a table is written. A small one means frequent tables and merging them, a
-  // large one more space on the disk.
+  // large one more space on the disk: 64 MiB is faster for large batches, but needs 1 GiB free.
   std::size_t write_buffer_bytes = std::size_t{16} << 20;
 
   // Log files are filled with zeros in such steps while syncs are small (FileGrowth). 0: they grow

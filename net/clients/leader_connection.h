@@ -1,5 +1,5 @@
 // The connection of a SessionClient, for networks that break in half. The lock client and
-// service::Client both have one (docs/internals/clients.md).
+// service::Client both have one (docs/internals/network.md#clients).
 //
 //   SilenceWatch   probes a server that owes answers and says nothing
 //   Lookout        hears from another server who leads, and the client goes there

@@ -2,6 +2,10 @@
 // leader, which a server that is frozen or cut off cannot do.
 //
 // It is open only while it is wanted, and for a while after that. So an idle client has none.
+//
+// A lookout that was always open would double the connections of idle clients. A lock's holder
+// needs none, since it learns of a new leader at its next renewal, about 150 ms later than
+// otherwise.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // What every port for clients understands, whichever protocol it carries
-// (docs/internals/clients.md).
+// (docs/internals/network.md#clients).
 //
 //   kLeaderNews  client: empty            "Who leads? Tell me again whenever that changes."
 //                server: LeaderNews       at once, so the answer is also a sign of life

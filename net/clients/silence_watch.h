@@ -10,6 +10,9 @@
 //
 // A client whose call waits looks out all the time. It also probes during the first seconds, since
 // a busy queue stands still if a grant is lost. Later, TCP's own probes find a path that is cut.
+//
+// A session with a TTL below 10 s leaves sooner if it awaits only a keep-alive's answer or a late
+// reply: after a tenth of its TTL, but no sooner than half of the usual time.
 #pragma once
 
 #include <chrono>

@@ -3,6 +3,9 @@
 //
 // The newest waiter goes first, since its caller has the most time left. A permit counts only for a
 // moment, so a server or a loop that hangs cannot keep the others waiting.
+//
+// A starting node waits only briefly for its peers to check its disk [N1]. So its first dials need
+// no permit, and the pause between dials never exceeds 1 s.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,9 @@
 // What a TcpTransport makes of links that do not come about: a line for the log, once for each
 // reason, or the verdict that this node cannot be part of the cluster (PeerEvents::OnCastOut).
+//
+// A refusal as kForeign does not say which side is misconfigured, and this node's addresses may be
+// outdated. So the node ends only if more than half of the other voters refuse it so, and do it
+// again within 2 s, while no linked peer knows a newer configuration.
 #pragma once
 
 #include <string>

@@ -1,5 +1,7 @@
 // Makes an authority, and certificates that it signs. Keys are ECDSA on the curve P-256, which
 // browsers accept. Nothing here touches a file.
+//
+// Browsers do not accept Ed25519, and signing with RSA would hold up the loop.
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,8 @@
 // One set of authorities, certificate and key that was found to work. It never changes: a reload
 // makes another.
+//
+// No TLS session is resumed. Connections last long, so resuming would save little, and it would
+// skip the check of a certificate whose authority may have been replaced since.
 #pragma once
 
 #include <ctime>

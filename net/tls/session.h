@@ -6,6 +6,9 @@
 // An established session fails at its next read or write once the other side's name is retired, its
 // authority is no longer trusted, or it is a user whose certificate has expired. A server's expired
 // certificate ends no session, so that a missed renewal does not cost the cluster its majority.
+//
+// Since OpenSSL does not get the socket, a turn still has one recv and one send for a connection,
+// and no write raises SIGPIPE.
 #pragma once
 
 #include <cstddef>

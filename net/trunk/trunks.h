@@ -1,4 +1,4 @@
-// A *trunk* is one connection to a host, with a channel for each group (docs/internals/trunks.md).
+// A *trunk* is one connection to a host, with a channel for each group (docs/internals/network.md).
 // This class has the trunks of one port of a host, or of a client, on a loop of their own.
 //
 // A channel carries the hellos and frames of a direct connection, and its group judges them and the

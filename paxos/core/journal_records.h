@@ -5,6 +5,10 @@
 // later one adds to that. A record also mentions the groups of its predecessor, so that the loss of
 // one record harms only those groups [H1]. Each mention has the head of the group's log, with which
 // a replay goes on after a loss (journal_gaps.h).
+//
+// Records hold batches, and not LevelDB's keys and values. So a flush and a replay are ordinary
+// writes, and a database can be repaired without regard to the journal. The price is the heads,
+// about 50 bytes for each group that a record mentions.
 #pragma once
 
 #include <cstdint>

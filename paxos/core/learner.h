@@ -41,7 +41,8 @@ class Learner {
   void OnLoss(Loss loss) { loss_ = loss; }
   [[nodiscard]] Loss loss() const { return loss_; }
   [[nodiscard]] bool IsHealing() const { return loss_ != Loss::kNone; }
-  // No peer needs to tell anything up to here.
+  // Catching up begins after this slot. A node that has lost its state names the slot before
+  // `delivered`, so that a peer's snapshot of exactly `delivered` counts as new.
   [[nodiscard]] Slot reached() const {
     return !IsHealing() ? prefix_ : loss_ == Loss::kEntry ? delivered_ : delivered_.prev();
   }

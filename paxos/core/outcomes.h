@@ -1,5 +1,9 @@
 // Tells the callers of Propose what became of their commands. It follows the slots of a deposed
 // leader until they are delivered, or until their time is over.
+//
+// That time is an election time-out, in which the next leader usually decides those slots. If
+// callers were told at once that the outcome is unknown, they would retry commands that are about
+// to be decided.
 #pragma once
 
 #include <vector>

@@ -4,6 +4,9 @@
 // *flushed* to the database with many others. Any other batch skips the journal, and is flushed at
 // once with the copies before it. Later batches enter the journal only after that flush, so
 // whatever the journal has stored, all earlier batches are durable too [D1].
+//
+// A batch that activates a snapshot, changes the members or needs a newer format skips the journal
+// too, so that a replay never has to repeat these steps.
 #pragma once
 
 #include <cstddef>

@@ -6,6 +6,10 @@
 //    back from a loss of power do so one after the other.
 //  - A voter is excused once it has given no sign of life for the whole wait, 5 s by default.
 //  - A voter that is starting, or is connected but does not help, is excused after six such waits.
+//
+// A leader that answers no read for a whole wait counts as no leader, since it may need this node's
+// vote. A node recovers even in a cluster of two voters, where each quorum includes both: the lost
+// end of its log may have added a third voter, and only the other voter's promise shows that.
 #pragma once
 
 #include <algorithm>

@@ -4,6 +4,9 @@
 // come back at nearly the same time, and a leader that proposed the first of them at once would
 // need two or three slots for them all. So after a large slot, commands wait until there are three
 // quarters as many, or until ReplicaOptions::gather_max has passed. Liveness only.
+//
+// A fixed delay would slow down a single client too. Allowing only one slot in flight would cost a
+// round trip between distant nodes, and still leave small slots.
 #pragma once
 
 #include <cstddef>

@@ -8,6 +8,10 @@
 //
 // A group that hangs in a living process is missed after the whole grace. Liveness only: a ping
 // confirms no read [R1], and extends no lease [L1].
+//
+// A leader rests only if it hears the pings of a quorum, no member is on a direct link, and neither
+// read leases, a handover nor a change of members need its heartbeats. It does rest while a member
+// is down. Otherwise the failure of one host would make all groups send at the full rate.
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,7 @@
 // The bounds within which a replica's windows follow the link (link_window.h).
+//
+// A near link gets no deeper window than the usual one, because only a full window makes commands
+// gather into batches.
 #pragma once
 
 #include <algorithm>

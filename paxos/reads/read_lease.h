@@ -13,6 +13,17 @@
 // Why it is enough. A read at the leader's prefix p is stale only if a higher ballot has chosen
 // slot p + 1. That takes promises from a quorum of this slot's voters [M1], one of whom has granted
 // the lease. It had promised no higher ballot when it did, and has promised none since.
+//
+// Four choices may look like mistakes:
+//  - A voter delays a Prepare, and does not refuse it. A refused candidate would try again only
+//    after a random time-out, with a higher ballot.
+//  - A voter still accepts entries of higher ballots, since holding back promises is enough. To
+//    drop Accepts would slow down a leader that others have elected.
+//  - A leader keeps its lease during a handover, and frees the voters only when it steps down. Its
+//    ballot never leads again, so that ReadLeaseEnd is correct however late it arrives.
+//  - The duration is stored outside the log, at most once after a start, so no acknowledgement
+//    waits for the disk. A longer duration is stored at once, and a shorter one only when the old
+//    one has run out.
 #pragma once
 
 #include <map>

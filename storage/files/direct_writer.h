@@ -6,6 +6,8 @@
 //
 //   |  before  |    bytes    |    bytes    |  bytes  | zeros |
 //   ^ a block  ^ offset
+//
+// Tables do go through the page cache, since a merge soon reads them.
 #pragma once
 
 #include <array>

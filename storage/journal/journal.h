@@ -1,4 +1,4 @@
-// One sync for the batches of all groups that wait (docs/internals/journal.md). This class is the
+// One sync for the batches of all groups that wait (docs/internals/storage.md). This class is the
 // thread that writes. JournalWriter decides what a record holds, and Attachment is a group's side.
 //
 // Any thread may call it. The first failure ends all writing [D2].

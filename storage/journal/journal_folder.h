@@ -9,6 +9,11 @@
 //
 // Only the generation with the anchored record counts. So a crash while the next one is begun
 // leaves the old one or the new one, whole.
+//
+// A start reads a generation's log file directly and does not open the database, so Examine changes
+// no file and need not copy the journal. A generation is small because LevelDB keeps all of it in
+// memory. The anchor names the record before the last, so that a bad last record does not make a
+// start fail.
 #pragma once
 
 #include <leveldb/db.h>

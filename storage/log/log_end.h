@@ -62,7 +62,8 @@ class LogReader {
 std::optional<std::string_view> TakeCounted(std::string_view& bytes);
 
 // [N2] Whether a log file ends in a bad record: a torn write, or a synced record that has changed.
-// A write that stops at the end of a page, as that of a killed process does, is neither.
+// A write that stops at the end of a page, as that of a killed process does, is neither, unless it
+// has stopped within a long run of zeros.
 Result<bool> EndsInBadRecord(const std::string& database);
 
 // kDamaged if the oldest log file that the manifest counts on is gone. LevelDB would open without

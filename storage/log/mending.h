@@ -9,6 +9,8 @@
 // must add up to the meta record's sums. Otherwise the database is left as it is.
 //
 // The work is done in `DATABASE.new`. A crash leaves the old database or the new one.
+//
+// LevelDB's RepairDB is not used, since dropping a bad block could bring back an overwritten vote.
 #pragma once
 
 #include <leveldb/db.h>

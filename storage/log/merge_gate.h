@@ -38,7 +38,8 @@ class MergeGate final : public leveldb::EnvWrapper {
   void Open();
   void Close(leveldb::DB& db);
 
-  // Turns all that `db` has logged so far into tables. Writers do not wait for that.
+  // Turns all that `db` has logged so far into tables. Writers do not wait for that. CompactRange
+  // alone may leave the write buffer out if another thread writes at that moment.
   Status Flush(leveldb::DB& db);
   // False if a step still runs after `time`.
   bool AwaitIdle(std::chrono::milliseconds time);
