@@ -89,7 +89,8 @@ Duration TimeToWaitForAbsent(const Cluster& cluster) {
 }
 
 // [INV-22] A leader that lasts within `healing_max`; all that lag behind, and the workload's
-// answers, within its SettleTime more. Then nobody has a reason to depose it.
+// answers, within its SettleTime more. Then nobody has a reason to depose it. With the class
+// `pings`, the election and each retransmission may take a second longer.
 void AwaitSettlement(Cluster& cluster, const Swarm& swarm, Workload& workload) {
   const Time must_be_led_by = cluster.now() + swarm.healing_max + TimeToWaitForAbsent(cluster);
   const Duration step = swarm.healing_max / 20;

@@ -10,6 +10,8 @@
 //
 // Each state is judged as in exhaust.h, and each slot by its own voters (electorate.h). Reads are
 // judged too (INV-20), and every history must bring the change to its end (INV-22).
+//
+// Slow disks, snapshots and messages that overtake each other are not covered.
 #pragma once
 
 #include <cstdint>

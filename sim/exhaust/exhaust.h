@@ -33,6 +33,9 @@
 // Judged in every state, with the tags of docs/internals/simulator.md: INV-1 to INV-8, INV-10,
 // INV-11, INV-18, INV-21, INV-23, INV-24, P3, and every check of the core. Whatever can never
 // happen is suspicious as well: a list of things must happen somewhere ("sometimes").
+//
+// The search runs Node and not just Replica, because Node holds a message back until the disk has
+// what the message states [D1]. With instant disks, that rule is not tested.
 #pragma once
 
 #include <algorithm>

@@ -5,6 +5,9 @@
 // applies one command after the other, none that is not chosen. INV-18 void entries have no effect;
 // log time never falls, stands still while nobody leads, and never gains on its leader's clock,
 // nor, over any change of leaders, on true time by more than a clock within its bound may.
+//
+// Log time is checked against both clocks. The leader's clock alone would miss two leaders that
+// count the same time, and true time alone is too loose under one leader.
 #pragma once
 
 #include <cstdint>

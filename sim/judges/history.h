@@ -2,7 +2,8 @@
 // From a simulated run or from real processes, as long as one clock timed all of it.
 //
 // In a file, version 2: a JSON object per line, written by paxsim and lockbench alike. Lines of
-// other kinds (lockbench writes some) are for others.
+// other kinds (lockbench writes some) are for others. People can read such lines, and lockbench
+// writes them without a library.
 //
 //   {"History":{"version":2}}
 //   {"Deal":{"client":3,"session":17,"owner":1,"lock":"hot/1","deed":"acquire","asked":0,

@@ -6,6 +6,9 @@
 // A group of marks is a table (what there is) and a spectator that hits them:
 // sim/judges/paxos_marks.h for consensus, sim/locks/marks.h for the lock service. Yours would be a
 // third.
+//
+// To add a mark, add an entry to paxos_marks_table.cc or sim/locks/marks_table.cc, and hit the mark
+// where the simulator sees the event.
 #pragma once
 
 #include <array>

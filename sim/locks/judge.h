@@ -13,6 +13,9 @@
 //
 // INV-15, INV-17, R2 and T1 depend on clocks (C). Where clocks keep no bound they are counted
 // instead.
+//
+// A belief (INV-15) is checked only when a grant ends or a client gets a message. In between only
+// time passes, which can only end a belief.
 #pragma once
 
 #include <deque>

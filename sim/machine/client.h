@@ -2,6 +2,10 @@
 // has several calls and questions under way, loses patience with some, and now and then closes its
 // session. It follows the machine's events, if there are any. After the healing it makes a last
 // call, asks a last question, and closes the session.
+//
+// It makes no local reads and has no user name, and `paxsim check` does not read its history. Three
+// parts of a Service are not simulated: the NearPort, proposing a call without decoding it, and the
+// client's limit on sent bytes.
 #pragma once
 
 #include <cstdint>

@@ -5,6 +5,9 @@
 //
 // It begins once the log has the shapes of the former version. Nothing holds a new call back before
 // that, so clients wait for it too.
+//
+// So no seed upgrades a cluster without shapes. The bytes of snapshots are not compared in such a
+// run, since two versions need not save a state alike.
 #pragma once
 
 #include <cstddef>

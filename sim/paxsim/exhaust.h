@@ -1,4 +1,11 @@
 // paxsim exhaust: every history of small clusters (exhaust.h), one search after the other.
+//
+// It is a command of paxsim, so that the two share their terms, exit codes and build. A search
+// finds some bugs only if its bounds allow for them:
+//  - A bug in the choice between two reported entries needs three ballots.
+//  - A bug in what a deposed leader learns needs heartbeats.
+//  - A bug in void entries needs two slots and two ballots.
+//  - A bug in the limit of alpha slots in flight needs a --window below the number of slots.
 #pragma once
 
 #include <chrono>

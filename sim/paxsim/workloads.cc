@@ -22,7 +22,7 @@ WorkloadKind LedgerKind() {
   kind.make = [](const Swarm& swarm) {
     return std::make_unique<LedgerWorkload>(LedgerOptionsOf(swarm));
   };
-  kind.percent = 20;  // which takes little of the time; why: docs/internals/simulator.md
+  kind.percent = 20;  // it takes little of the time, and finds consensus bugs fastest
   kind.figures = {{"reads", "reads"}, {"stale_reads", "stale reads"}};
   return kind;
 }

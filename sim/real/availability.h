@@ -5,6 +5,13 @@
 // Each fault impairs one server, and a group has three voters. So a majority is left while at most
 // one server is impaired. A client that reaches only some of three whole servers must be served
 // too. The time counts from when a fault last began or ended.
+//
+// No answer is demanded in these cases:
+//  - Two servers have a fault, even if it only slows them down. Or one has, while clients are kept
+//    from some servers.
+//  - A server's write was torn or has failed, and some voter has had a fault in the last 10 s [N2].
+//  - A group with two voters has a fault that began after the operator's `remove` did.
+//  - The cluster is not ready yet after a disaster.
 #pragma once
 
 #include "sim/real/world.h"

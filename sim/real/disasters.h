@@ -1,6 +1,10 @@
 // The operator's backups and the disasters of a run, for any deployment. In a disaster all servers
 // stop, and most or all disks are lost. Then the operator restores the cluster or makes it anew, at
 // the same addresses, while the clients live on. instance_judge.h says what must hold then.
+//
+// FORGOT: a restore keeps each call that was acknowledged before its backup began. A salvage of two
+// sound directories keeps all acknowledged calls, and a salvage of one keeps those that all voters
+// had for seconds. Calls of the second after the disaster may be forgotten too.
 #pragma once
 
 #include <deque>

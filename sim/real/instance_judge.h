@@ -1,10 +1,14 @@
 // The judge of what outlives an instance of a cluster (disaster.h).
 //
-//   FENCE     A lock's token or a leader's fence is not above all that earlier instances have
-//   given. OUTLIVED  A client that has used an earlier instance is served by a cluster that was
-//   made anew.
+//   FENCE     A lock's token or a leader's fence is not above all those of earlier instances.
+//   OUTLIVED  A client that has used an earlier instance is served by a cluster that was made anew.
 //             If the operator has deleted the group first, that may happen after an error. Or a
 //             client is told of another cluster, although there has been none.
+//
+// A client must be told of the new cluster within 5 s. It may take the client's time-out if a
+// Service has got another name, and the TTL for a session of lockd. A client of lockd may read from
+// a later instance if `cluster_changes` tells it so. If the operator makes an empty cluster at
+// once, a lock may have two holders until the old holder's TTL is over.
 #pragma once
 
 #include <cstdint>

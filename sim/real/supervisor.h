@@ -1,6 +1,15 @@
 // The service manager of all machines. It starts each server and client, starts it again when it
 // has ended, and fails the run if a process ends without a cause (tag ENDED), or finds damage
 // that nobody has done (DAMAGED).
+//
+// A replica may end for these causes:
+//  - Its disk is full or fails, or descriptors run out, until it has had no fault for 10 s. Later,
+//    only an error from LevelDB's background excuses it. It must start again by itself, and its
+//    peers must not refuse it [N1].
+//  - It has lost a part of its last record, a random block, or its disk, and so perhaps a promise.
+//    The operator then follows the runbook. An old block of a log or a snapshot excuses nothing.
+//  - It runs the former version after as many servers have run the new one as a group has voters,
+//    and the level is not held [U3].
 #pragma once
 
 #include "sim/real/deployment.h"

@@ -1,6 +1,8 @@
 // Judges a server's verdict against the truth (tag VERDICT): one that says it is ready serves a new
 // client. The operator bars a healthy server's entrance, compares the two, and opens it again.
 // That a healthy cluster warns of nothing is a part of Deployment::CheckReady.
+//
+// A server whose clock is behind need only warn of an expired certificate.
 #pragma once
 
 #include "sim/real/deployment.h"

@@ -1,5 +1,7 @@
 // Many seeds, spread over processes that share nothing: a seed that takes its process down costs
 // that process alone, and is named.
+//
+// Threads would not do, also because the handler of failed checks is global to a process.
 #pragma once
 
 #include <chrono>

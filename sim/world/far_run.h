@@ -1,6 +1,13 @@
 // [INV-44] Runs in which the nodes are far apart, or their links narrow or half broken, while the
 // leader gets commands at a steady rate. All sizes are a 64th of the defaults. The seed draws the
 // distances, the bandwidths and the load.
+//
+//  - Nodes that are far apart choose all that is offered.
+//  - Narrow links carry mostly new commands, hold up no heartbeat for long, and as streams carry no
+//    Accept twice. Their leader lets no command wait for long, and refuses no small command for the
+//    sake of large ones.
+//  - A distant voter closes its gap under load, and votes again.
+//  - A follower that is cut off only from the leader goes on learning and reading.
 #pragma once
 
 #include "sim/faults/swarm.h"

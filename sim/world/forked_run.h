@@ -6,6 +6,9 @@
 // replies, so only the logs can tell. Five seconds later, and from then on:
 //  - of two nodes whose histories conflict, at most one serves;
 //  - some node reports the fork.
+//
+// A fork need not be reported if a snapshot has replaced one side's log. The run has no other
+// faults than restarts, and is not recorded in the seed's trace.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,9 @@
 // The end of a run: who survives once the faults stop, what the straggler does, and what the
 // cluster owes then (INV-22). Cluster describes the steps.
+//
+// The other nodes stay dead, except perhaps for one straggler, which hears nobody or comes back
+// late. It must then catch up, and depose nobody. A change of members must end, a dead member must
+// be replaceable, and clients' commands must not put off a raise of the log's level for ever.
 #pragma once
 
 #include <cstdint>

@@ -10,6 +10,9 @@
 // nothing and holds everything back until it is open again.
 //
 // What changes on its way is found by the frame's check: a datagram is dropped, a stream reset.
+//
+// Messages between nodes travel as C++ values, since serializing them all is slower. TcpTransport
+// does not run here: four classes of net/ would each need an interface and a second implementation.
 #pragma once
 
 #include <cstdint>

@@ -3,6 +3,10 @@
 // gives up on a request and goes on, looks whether an unanswered take has worked, stalls, releases
 // what it does not hold, uses a lease or a value again, and often does not release. It believes
 // every time that it is told.
+//
+// The doors' clients use no shared locks, credentials or TLS. They never use a break that passes
+// the lock on at once, never ask a watch for a progress report, and do not judge the values that
+// Consul keeps after a lock ends. The waiters of Redisson's fair locks only poll.
 #pragma once
 
 #include <cstdint>

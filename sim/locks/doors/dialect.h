@@ -1,5 +1,11 @@
 // How a client speaks to one door. client.h says what all of them do, and judge.h what they are
-// owed, so a new door needs only a Dialect, and a line in AllDialects.
+// owed. To simulate a new door:
+//
+//  1. Open the door on the simulated servers, in program.cc.
+//  2. Write a Dialect, and list it in AllDialects. The client chooses the steps, such as renewing a
+//     lock. `say` encodes a step as a request, and `hear` decodes the answer for the judge.
+//  3. If the protocol keeps state for each connection, as HTTP/2 does, also write a Carrier.
+//  4. For a check that does not fit these steps, such as following a watch, write a DoorProbe.
 #pragma once
 
 #include <chrono>

@@ -9,6 +9,9 @@
 // door that has since the request looked it up. INV-22, in a quiet world: no request fails, a wait
 // lasts as long as it was asked to, a wait that was given up leaves its queue, and whoever waits
 // for a change hears of it.
+//
+// INV-29 is not checked for a lock that any client may delete by its name, since its holder can
+// lose it at any time.
 #pragma once
 
 #include <cstdint>

@@ -13,7 +13,8 @@ using lockservice::Token;
 
 // [INV-45] Two clients take one lock from each other with scripts, and rewrite it as holders, also
 // with SET. The token that FENCE gives for a value is above all that the lock had with earlier
-// values, and a value whose write got OK was stored.
+// values, and a value whose write got OK was stored. A holder that rewrites its value keeps its
+// token until FENCE is asked.
 class TakeoverProbe final : public DoorProbe {
  public:
   explicit TakeoverProbe(const Setting& setting) : DoorProbe(setting, DoorPort::kRedis) {}
@@ -106,7 +107,8 @@ return redis.call('set', name, ARGV[1], 'px', 1500))";
 
 // [INV-36] Each refused release is owed to a holder that has died. The probe takes a name of its
 // own on one connection, and frees it on another without its value, or shortens its TTL. It always
-// has the same value, so a take may find its earlier lock, and renew that.
+// has the same value, so a take may find its earlier lock, and renew that. This holds only in a
+// quiet world, and on connections that are not late.
 class DisputeProbe final : public DoorProbe {
  public:
   explicit DisputeProbe(const Setting& setting) : DoorProbe(setting, DoorPort::kRedis, 2) {}

@@ -128,6 +128,8 @@ class LostTryProbe final : public HoldEndProbe {
 
 // [INV-33] Consul's blocking query returns when the holder that its client has seen is gone.
 // [INV-37] A key's index never falls, and rises when that holder goes, whichever server is asked.
+// The exception is a stored key whose last write is older than the events that the server keeps: a
+// read that names no index may then get the key's ModifyIndex.
 class QueryProbe final : public HoldEndProbe {
  public:
   using HoldEndProbe::HoldEndProbe;

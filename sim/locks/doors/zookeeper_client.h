@@ -7,6 +7,9 @@
 // INV-32: its session is said to have ended only if that is so. It sees its own writes, and a write
 // on a former connection never follows a read on a later one. A notification comes after the reply
 // that has set its watch, and before any reply that shows its change. Zxids never fall.
+//
+// Among a lock's children, it finds at most one znode that looks like its own. If the lock's path
+// contains the session's id, a placeholder's alias may match too, but is listed last.
 #pragma once
 
 #include <cstdint>
