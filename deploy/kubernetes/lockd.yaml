@@ -1,6 +1,13 @@
 # Three lock servers. Put the name of your image (../container/Containerfile) in the two places below, and let
 # ./first-start make the cluster. Later changes take `kubectl apply`, and then ./roll-out.
 #
+# The access file is in the ConfigMap `lockd`, and the certificates are in the Secret `lockd-tls`. The servers reload
+# both when they change. Each pod can read the keys of all three servers.
+#
+# Clients reach any ready server at lockd.NAMESPACE.svc, and a single one at lockd-0.lockd-peers.NAMESPACE.svc. The
+# certificates also have the shorter and the full forms of these names. To add a name, run
+# `lockd certs --renew --host NAME`, and update the Secret.
+#
 # The names by which the servers find each other. They must resolve before a server is ready, since none
 # becomes ready without the others.
 apiVersion: v1
