@@ -8,6 +8,9 @@
 // Four processes over loopback TCP, each log a file of its own in the given directory. A request
 // may have many entries, which are spread over several connections as those of many clients are.
 // They share one write and one sync. Prints one JSON line with the keys of bench/peers.
+//
+// A real server can beat the floor. The floor's clients send their next requests only when all have
+// their replies, and the floor writes through the page cache, which a real server can bypass.
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/in.h>

@@ -1,4 +1,7 @@
 // The servers and the client of embedded_bench for the typed store that README.md shows.
+//
+// The store is filled first. Writes are measured for a minute by default, so that the result
+// includes snapshots. The client checks every value that it reads, and reads all keys at the end.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 

@@ -29,6 +29,7 @@ NETWORK_FIGURES = {"link_share": "share of a link committed", "jobs_ended": "job
                    "sessions_lost": "sessions lost", "caught_up_s": "seconds until it has caught up",
                    "mb_per_s": "MB/s committed", "near_s": "seconds at 20 ms", "far_s": "seconds at 200 ms",
                    "snapshot_mb": "MB of the snapshot, with the keys' history"}
+LOSSES = ("jobs_ended", "sessions_lost")
 
 
 def median(values: list[float]) -> str:
@@ -75,8 +76,13 @@ def library_label(part: Part, library: str, loads: list[tuple[str, int]]) -> str
     return LIBRARIES[library] + version + (f" ({errors:,} calls failed)" if errors else "")
 
 
+def all_loads(part: Part) -> list[tuple[str, int]]:
+    """A table beside a plot shows only some loads, but names the failed calls of all that are plotted."""
+    return [(workload, count) for _, workload, count in tables.measured(part.results)]
+
+
 def libraries_table(part: Part) -> str:
-    rows = [[library_label(part, name, MAIN_LOADS),
+    rows = [[library_label(part, name, all_loads(part)),
              *(tables.spread(part.values(name, "commit", count, "per_s")) for count in (1, 256)),
              part.ratio(("Service", name), "commit", 256, "per_s"),
              tables.spread([each / 1000 for each in part.values(name, "commit", 256, "max_us")]),
@@ -85,20 +91,17 @@ def libraries_table(part: Part) -> str:
                   "slowest call, ms", "CPU us"], rows)
 
 
-def loads_table(part: Part) -> str:
-    """The loads with their costs, except those of `libraries_table`."""
-    rows = [[workload, f"{count:,}", library_label(part, name, [(workload, count)]),
+def loads_table(part: Part, only: str | None = None) -> str:
+    """The loads with their costs, or `only` that workload."""
+    rows = [[workload, f"{count:,}",
+             library_label(part, name, all_loads(part) if only else [(workload, count)]),
              tables.spread(part.values(name, workload, count, "per_s")),
              part.ratio(("Service", name), workload, count, "per_s"),
              median([each / 1000 for each in part.values(name, workload, count, "max_us")]),
              *(median(part.values(name, workload, count, key)) for key in ("cpu_us", "written", "peak_mib"))]
-            for name, workload, count in tables.measured(part.results) if (workload, count) not in MAIN_LOADS]
+            for name, workload, count in tables.measured(part.results) if only in (None, workload)]
     return table(["load", "in flight", "library", "operations/s", "`Service` over it", "slowest call, ms",
                   "CPU us", "bytes written", "peak MiB"], rows)
-
-
-def folded(summary: str, text: str) -> str:
-    return f"<details><summary>{summary}</summary>\n\n{text}\n</details>\n"
 
 
 def factor(part: Part, systems: tuple[str, str], workload: str) -> str:
@@ -107,8 +110,12 @@ def factor(part: Part, systems: tuple[str, str], workload: str) -> str:
     return f"{statistics.median(above / below for above, below in zip(ours, theirs)):.2f}"
 
 
+def with_largest_calls(part: Part) -> Result:
+    return max(part.results, key=lambda each: int(each["bytes"]))
+
+
 def largest_calls_text(part: Part) -> str:
-    largest = max(part.results, key=lambda each: int(each["bytes"]))
+    largest = with_largest_calls(part)
     bare, once = (factor(part, systems, largest["workload"])
                   for systems in (("Node", "libraft"), ("Service", "dragonboat-sessions")))
     return (f"With calls of {largest['bytes'] // 1024} KiB, `Node` makes {bare} times the commits of "
@@ -187,10 +194,15 @@ def networks_tables(results: list[Result]) -> str:
             for client, label in CLIENTS.items() if f"{client}_gap_s" in runs[0]]
     others = [[network, system, label, spread_or_never([each[key] for each in runs])]
               for (network, system), runs in trials.items()
-              for key, label in NETWORK_FIGURES.items() if key in runs[0]]
+              for key, label in NETWORK_FIGURES.items()
+              if key in runs[0] and (key not in LOSSES or any(each[key] for each in runs))]
     both = [(["network", "clients", "longest gap, s", "election, s", "gap minus election, s"], gaps),
             (["network", "system", "figure", "result"], others)]
-    return "\n".join(table(head, rows) for head, rows in both if rows)
+    texts = [table(head, rows) for head, rows in both if rows]
+    counts = [each[key] for each in results for key in LOSSES if key in each]
+    if counts and not any(counts):
+        texts.append(paragraph("No job ended and no session was lost in the trials that count them."))
+    return "\n".join(texts)
 
 
 def members_table(part: Part) -> str:
@@ -237,10 +249,10 @@ def for_the_reference(parts: Parts) -> dict[str, str]:
     libraries, sizes, groups = parts["libraries"], parts["sizes"], (parts["groups"], parts["thousand"])
     return {"machine": setting(parts),
             "libraries": "\n".join([libraries_table(libraries),
-                                    "![Commits a second by calls in flight](by-calls.svg)\n",
-                                    folded("The other points of the plot", loads_table(libraries))]),
+                                    "![Commits a second by calls in flight](by-calls.svg)\n"]),
             "sizes": "\n".join(["![MiB committed a second by the size of a call](by-size.svg)\n",
-                                paragraph(largest_calls_text(sizes)), loads_table(sizes)]),
+                                paragraph(largest_calls_text(sizes)),
+                                loads_table(sizes, only=with_largest_calls(sizes)["workload"])]),
             "loads": loads_table(parts["loads"]),
             "groups": "\n".join(["![Commits a second by the number of groups](by-groups.svg)\n",
                                  paragraph(groups_text(*groups)), groups_table(*groups)])

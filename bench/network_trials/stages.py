@@ -1,4 +1,12 @@
-"""Three servers and their clients on machines of their own, for outages.py: lockd, or a Service."""
+"""Three servers and their clients on machines of their own, for outages.py: lockd, or a Service.
+
+  native   four sessions each acquire and release a lock of their own
+  queue    four sessions pass one lock around, and hold it during their pause
+  door     one client makes etcd's JSON put at a follower, and never tries another server
+  jobs     four `lockctl run` hold a lock each, with a TTL of 10 s
+  client   four clients call three Services, in a trial of their own
+
+An election ends when a follower of lockd answers /leaderz, or with a Service's on_lead."""
 import contextlib
 import subprocess
 from collections.abc import Callable, Iterator, Sequence

@@ -7,6 +7,9 @@
 // A put creates a node; a lock creates an ephemeral node and deletes it; get is sync and then get,
 // since a bare get may be old; contend, shared and semaphore are in zookeeper_recipes.h; watch
 // reads a node whenever it has changed. mutex is contend with a lock for each client.
+//
+// Debian's C client has no persistent watches. So watch sets its watch again after each event, and
+// does not count the changes that it misses in between.
 #include <algorithm>
 #include <deque>
 #include <functional>
