@@ -27,8 +27,9 @@ namespace paxos::service {
 
 // Has all servers save their state at one slot, and compares the checksums [C4]. Check AreAllSame
 // of the result, and print Describe of it. A server that differs stops answering. It takes what
-// Backup takes. ErrorReason::kNotComparable: equal states of the machine may have different
-// snapshots, as with an unordered container, or the leader cannot save its state.
+// Backup takes, and two servers to find anything. ErrorReason::kNotComparable: equal states of the
+// machine may have different snapshots, as with an unordered container, or the leader cannot save
+// its state.
 Result<StateComparison> Verify(const ClientOptions& options);
 
 struct BackupInfo {
@@ -82,8 +83,8 @@ struct SalvageInfo {
 // written elsewhere. They are not changed. Print Describe of the result. The state's last calls may
 // never have been answered. One that has differed or forked is taken only if it is given alone.
 //
-// It works around damage with the parts that are whole, and makes a machine for each try. The
-// database of a machine on disk is copied to TMPDIR. The file is whole and durable, or not there.
+// It works around damage with the parts that are whole, and makes a machine for each try. A machine
+// on disk needs room for two databases in TMPDIR. The file is whole and durable, or not there.
 // Of `options`, only `machine_level` and `tuning.sessions` are read.
 // kDamaged: no state is left, or it takes `accepts_loss`, as the message says. kConflict: `path`
 // exists, or the sources are of different clusters. kNotFound: a source is missing or has no state.
@@ -178,6 +179,11 @@ struct Restoration {
 // run at once. A new replica catches up before the old one leaves, and a step that would leave no
 // working majority is refused.
 //
+// Create, Restore, Delete and Abandon take turns: the second waits for `options.timeout`, and then
+// fails. A handover or a change of members may take three times that timeout. A new replica may go
+// 60 times as long without progress, since a snapshot shows none until all of it has arrived. When
+// a wait runs out, the call fails, but the change may still complete.
+//
 // Any thread may call it, but no callback and no state machine. The errors:
 //   kTimeout          No server answers.
 //   kUnavailable      A host or a majority is missing, or a step makes no progress. Try later.
@@ -220,6 +226,8 @@ class AdminClient {
   // Saves all groups into a folder, with a list of them and the register. With `group`, or for lone
   // services, `path` may also be a file. It does not replace the backup of another group that has
   // had the name: kConflict, or if that group has ended, the old file is kept beside the new one.
+  // A file that no list names is kept too, or is a kConflict if it has more commands than the
+  // group. The list of a single file is FILE.list.
   Backups BackUp(const std::string& path, const std::string& group = {}) const;
   // As in Client, with a sentence that says what is true then. Remove is ok if no member has that
   // name.
@@ -242,7 +250,9 @@ class AdminClient {
   Result<Names> Create(const Names& groups, const Placement& placement = {});
   // Founds lost groups anew under their names, each with the newest sound state that its backup
   // and its replicas have. The log says which. What is left of the old ones is set aside, also on
-  // hosts that come back later. Their sessions end.
+  // hosts that come back later. Their sessions end. An old group is given up only after each
+  // founder has loaded the state on trial, which a machine on disk skips if TMPDIR is full. A host
+  // restarts a replica in order to salvage it.
   Result<Names> Restore(const Restoration& restoration);
   // Ends groups, whether they serve or are lost, and sets their replicas aside. The names can be
   // created again. Of twins, `instance` picks the one, as Survey::mismatches names it.
@@ -272,7 +282,7 @@ class AdminClient {
   // takes a certificate that names all groups. kUnavailable: those that answer have obeyed, and
   // tell the others when they are back. The host must have been drained.
   // kInvalidArgument: no group lists the name, and no host has seen its certificate since its
-  // start.
+  // start. Without TLS, a retired host is only given no replica, and is no longer looked for.
   enum class IfUnknown : std::uint8_t { kRefuse, kRetire };
   Result<std::string> RetireHost(const std::string& host,
                                  IfUnknown if_unknown = IfUnknown::kRefuse);

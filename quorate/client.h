@@ -24,8 +24,8 @@
 // machine holds up no other.
 //
 // If the first of ClientOptions::servers is a read replica, that answers questions and
-// subscriptions, on a connection of their own. The voters do while it cannot, unless its
-// machine is busy.
+// subscriptions, on a connection of their own. The voters do while it cannot, and it is tried again
+// after 1 to 32 s. But while its machine is busy, and for 5 s more, questions wait for the replica.
 #pragma once
 
 #include <atomic>
@@ -118,7 +118,7 @@ class Client {
   // Makes that read replica a voter [M2]. It must be up, and have caught up.
   Future<std::string> Promote(std::string name);
   void Promote(std::string name, Callback<std::string> on_end);
-  // Makes that server the leader.
+  // Makes that server the leader. It fails if a healthy voter has a higher priority.
   Future<std::string> HandOver(std::string name);
   void HandOver(std::string name, Callback<std::string> on_end);
   // Any change of paxos/members/change.h, such as a new address or a priority.

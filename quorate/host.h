@@ -7,13 +7,17 @@
 //   host->Wait();
 //
 // With this factory the host looks after its groups, and quoratectl or an AdminClient
-// (admin_client.h) creates and moves them. Without it, the program does all that:
+// (admin.h) creates and moves them. Without it, the program does all that:
 //
 //   host->Init("shard-1", {"a=...", "b=...", "c=..."});                       once
 //   auto shard = *host->Start("shard-1", std::make_unique<Shop>());           a Service
 //
-// A GroupsClient (groups_client.h) calls all groups, and a Client the one in
-// ClientOptions::cluster. The other members of a group may be on hosts, or be lone services.
+// Destroying the Service stops the group. Nobody else restarts a group that has failed, so set
+// ServiceOptions::on_end. To replace a dead host, Join each of its groups with its name in
+// `replaces`. To end a whole group, call Delete on the host of each voter.
+//
+// A GroupsClient calls all groups, and a Client the one in ClientOptions::cluster. The other
+// members of a group may be on hosts, or be lone services.
 //
 // Any thread may call a host. Only Stop, ServiceOf, metrics and verdicts do not wait, so only these
 // may be called by a callback, a state machine or the factory.
@@ -184,7 +188,7 @@ class Host {
   // The groups that have a directory here, whether they run or not, sorted. Start gives kNotFound
   // for one that an interrupted call has left half made.
   [[nodiscard]] Result<std::vector<std::string>> ListGroups() const;
-  // For Restore and Examine (admin.h).
+  // For Restore, Salvage and Examine (admin.h).
   [[nodiscard]] std::string DirectoryOf(const std::string& group) const;
 
   // Service::metrics of all groups, each sample with the label `group`.

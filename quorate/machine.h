@@ -15,6 +15,13 @@
 // It must wait for nothing but its own database, since all other calls and questions wait for it.
 // It must take any bytes: a command that makes it throw or crash is in the log, and does so on
 // every node.
+//
+// To leave a call waiting, return a CallOutcome without a `reply`. Answer it later with a LateReply
+// in CallOutcome::late, or in the result of OnTick, OnCancel or OnSessionsEnd.
+//
+// If the machine can be slow, override two functions of SessionStateMachine. Let MayRevoke return
+// false unless you override IsRevoked, or no session is renewed during a long call. And override
+// MakeEmpty, or the other servers take this one for dead while it loads a large snapshot.
 #pragma once
 
 #include <cstdint>

@@ -90,6 +90,7 @@ struct ServiceOptions {
   // A forked copy of the process calls Snapshot(), while the server goes on. So the state may be
   // large. The copy has one thread and no open files: Snapshot() must take no lock, the allocator
   // must bear a fork, as glibc's does, and the program must not reap children that it did not make.
+  // A copy that writes nothing for 30 s is killed, or later if the process uses much memory.
   bool forks_for_snapshots = false;
 
   // Servers that the quorum does not need get their entries up to this time later, and sync them
@@ -135,6 +136,8 @@ struct ServiceOptions {
   std::size_t call_bytes_max = 0;
 
   // Makes the connections between the servers, in place of TCP. Clients keep to TCP. Not on a Host.
+  // A server is a client too, when it joins or passes a call on to the leader. So the servers must
+  // still reach each other's addresses for clients.
   std::shared_ptr<net::PeerTransport> transport{};
 };
 
@@ -155,7 +158,7 @@ struct Joining {
   // Where clients reach the cluster, as in ClientOptions.
   std::string servers{};
   // The name of the server whose place it takes, dead or alive; empty: the cluster grows. The new
-  // server may have the same name and addresses.
+  // server may have the same name and addresses, and gets the old one's priority as leader.
   std::string replaces{};
   // As in ClientOptions.
   std::string cluster{};

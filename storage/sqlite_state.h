@@ -4,7 +4,10 @@
 //
 // Write an ORDER BY wherever order shows. A statement that could differ between servers, such as
 // random(), or that would end the transaction which many calls share, ends the server instead.
-// Savepoints work, and 'now' is the time of day that the leader has put into the log.
+// Savepoints work, and 'now' is the time of day that the leader has put into the log. In a question
+// it is the server's clock, but not before the last call. Rows that the schema inserts get the time
+// at which the cluster began. PRAGMA optimize is ignored, since its effect depends on what the
+// process has done before. ANALYZE works, but keeps no samples in sqlite_stat4.
 //
 // Its directory holds `state-N.db` in WAL mode, where the highest N that has a checkpoint counts.
 // Each page has a checksum [K4]. The table quorate_note is the library's own. Other programs may
@@ -40,15 +43,18 @@ class SqliteState : public DiskState {
  public:
   // `schema` makes the tables of a new database. It must stay the same in later programs, like any
   // first state: change tables in OnNewLevel. `settings` are pragmas for each connection, such as
-  // "PRAGMA foreign_keys = ON". Those that change results must stay the same as well.
+  // "PRAGMA foreign_keys = ON". Those that change results or query plans must stay the same as
+  // well. Other statements, query_only and UTF-16 are refused there, and pragmas that manage the
+  // file, such as journal_mode, are ignored. user_version and application_id count only for a new
+  // database.
   explicit SqliteState(std::string schema, std::string settings = {})
       : setup_{std::move(schema), std::move(settings)} {}
 
   // Runs one statement, whose `?` stand for `values`: integers, enums, ids, log times, doubles,
   // strings, SqliteBlobs, vectors of bytes, and optionals of these. `sql` is compiled once and
   // kept, so it should be a literal. The result converts to false if the statement is refused, or
-  // the database has failed. A typed call that ignores a refusal is undone, and its client gets an
-  // error.
+  // the database has failed. A typed call that looks at neither the result, nor refusal(), nor
+  // changes() is then undone with its events and late replies, and its client gets an error.
   template <class... Values>
   SqlOutcome Run(std::string_view sql, const Values&... values) {
     return statements_.Run(sql, values...);
@@ -70,7 +76,9 @@ class SqliteState : public DiskState {
 
   // Why the last statement was refused, or empty: its values break a constraint, or are no JSON, or
   // the like. It has then changed nothing. The words differ between versions of SQLite, so keep
-  // them out of replies and the state.
+  // them out of replies and the state. Also refused are a CREATE, ALTER or DROP with a missing or
+  // duplicate name, 'localtime' or 'utc' as a bound modifier, and the row id 2^63 - 1, after which
+  // SQLite would pick ids at random.
   [[nodiscard]] const std::string& refusal() const { return statements_.ReadRefusal(); }
 
   // Gives so many free pages back to the file system, soon after the next checkpoint. Rows keep
@@ -78,7 +86,8 @@ class SqliteState : public DiskState {
   void ShrinkDatabase(std::uint32_t pages_max) { database_->Shrink(pages_max); }
 
   // Override it to change tables. Foreign keys are checked at its end, so a table can be rebuilt,
-  // and a refused statement counts as a wrong one. Examine tries it on a server's data.
+  // and a refused statement counts as a wrong one. Examine tries it on a server's data. A rebuilt
+  // table keeps its AUTOINCREMENT counter, unless the migration names sqlite_sequence.
   void OnNewLevel(std::uint32_t /*level*/) override {}
 
   // Only in OnNewLevel. In a database that release 0.6 or older has filled, 'now' counts from 1970.

@@ -38,7 +38,7 @@ struct CertificateRequest {
 // A certificate is valid for two years, and the authority for twenty. To renew one, issue it again
 // into the same folder. An old one works until its name is retired (AdminClient), so the authority
 // gives a host's name out only once: a machine that replaces a host gets a new name, or that host's
-// folder.
+// folder. The authority records these names in its folder issued-hosts/.
 Status IssueCertificate(const CertificateRequest& request);
 
 }  // namespace paxos::service

@@ -15,7 +15,8 @@
 
 namespace paxos::service {
 
-// Is called once, on the client's thread or io_context. It must not wait or throw.
+// Is called once, on the client's thread or io_context. It must not wait or throw: an exception
+// ends the service, or the program of a separate Client.
 template <class T>
 using Callback = std::function<void(Result<T> result)>;
 

@@ -10,8 +10,11 @@
 //   loop.OpenNetwork();                                          // and open your own ports
 //   runtime.Run();
 //
-// Everything is called on the runtime's loop, which must not run again once any of these objects is
-// destroyed.
+// The program makes the data directory and loads the certificates. If it has a cheaper way to
+// capture its state than a copy or a fork, it passes that to SessionServer::FreezeBy.
+//
+// Everything is called on the runtime's loop, which must never be blocked, and must not run again
+// once any of these objects is destroyed.
 #pragma once
 
 #include <cstdint>

@@ -44,7 +44,8 @@ struct SessionTableOptions {
   std::size_t weight_per_tick_max = 2000;
 
   // The newest events that are kept for subscribers, in encoded bytes [E1]. Whoever lags by more is
-  // told so. A machine on disk writes all of them at each checkpoint.
+  // told so. A machine on disk writes all of them at each checkpoint. An event with fields of
+  // several machine levels is kept once for each.
   std::size_t event_bytes_max = 1024 * 1024;
 
   // The first option that makes no sense, and why.
