@@ -14,8 +14,8 @@
 //   kInvalidArgument  It was refused, and the message says why. Nothing was done. (Future::get also
 //                     gives this code where it must not wait. The call goes on then.)
 //   kInternal         The call has taken effect, but its reply was too large to be sent.
-//   kForeign          A change of members was under way when the client met another cluster of
-//                     the same name.
+//   kForeign          The servers are another cluster of the same name, as after a restore. If the
+//                     call had been sent, it may have taken effect in the former cluster.
 //   kUnavailable      The client is being destroyed, or is a Service that has ended on the
 //                     program's io_context. The callback is called at once, on the caller's
 //                     thread, and must not try again.

@@ -6,7 +6,8 @@
 //     anchor        how far the log had come a second ago
 //     snapshots/    states that stand for the beginning of the log (snapshots/snapshot_store.h)
 //     condemned     only if the node's state was found to be wrong (verdict.h)
-//     doubt         empty; only while the node recovers from a bad last record [N2]
+//     doubt         while the node recovers from a bad last record, or a gap in its journal [N2]
+//     running       empty; after a stop, it says that the stop was not clean
 //     differs       empty; a majority had another state in a comparison [C4]
 //     forked        the members that had another log, if the owner notes them [C3]
 //     witnessed     what was seen of the disks of other nodes, if the owner notes it (witness.h)

@@ -27,7 +27,7 @@ constexpr CommandHelp kStatusHelp = {
 server can be checked with its own address alone. Once the members of the cluster have changed,
 those that the endpoints lack are shown too, below them. They do not count for the exit code.
 CHOSEN is how far the server knows the log, and APPLIED the number of the last command that it has
-carried out. After a restore, these numbers begin high. LOG is the log's size, and its share of
+carried out. The latter begins high in a new cluster. LOG is the log's size, and its share of
 --log-max. Servers with an access file tell these numbers only to administrators. VERDICT is the
 state of its health. The reason and the next step follow on stderr.)",
     .examples = R"(lockctl status

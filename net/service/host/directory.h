@@ -5,8 +5,8 @@
 //   removed/NAME/N/ a data directory that was set aside. Only an interrupted restore reads it
 //   register        what the fleet should have (host_register.h)
 //   in-use          empty: the last group to leave had ended, so the host is not drained
-//   incoming/       backups that are being restored, and foundings that are undone. A start empties
-//   it groups.journal/ only while the host runs with a journal, or after a failure (host_journal.h)
+//   incoming/       backups that are being restored, and undone foundings; a start empties it
+//   groups.journal/ only while the host runs with a journal, or after a failure (host_journal.h)
 //
 // One rename deletes a group and records that. A crash can only leave files in deleted/NAME, which
 // the next start removes.
