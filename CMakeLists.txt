@@ -1,8 +1,14 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 file(STRINGS quorate/version.h version REGEX "^#define QUORATE_VERSION_TEXT")
 string(REGEX MATCH "[0-9.]+" version "${version}")
 project(quorate VERSION ${version} LANGUAGES CXX
         DESCRIPTION "Multi-Paxos library, lock service and deterministic simulator")
+set(oldest_GNU 16)
+set(oldest_Clang 22)
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_CXX_COMPILER_ID}}")
+  message(FATAL_ERROR "Quorate needs g++ ${oldest_GNU} or clang++ ${oldest_Clang}, but ${CMAKE_CXX_COMPILER} is "
+    "${CMAKE_CXX_COMPILER_VERSION}. cmake/toolchain installs one. Then configure a new build folder.")
+endif()
 
 # QUORATE_COMPONENTS, QUORATE_PROGRAMS and QUORATE_TESTS: what is built.
 include(cmake/components.cmake)
@@ -14,9 +20,10 @@ set(QUORATE_APART "" CACHE STRING "Files that change often and so stay out of th
 # Where the optimizer takes longer than it saves: command lines are read once, tests run once.
 set(QUORATE_TEST_OPTIONS "" CACHE STRING "Compiler options for the files of tests and programs")
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and a file that is scanned stays out of the pieces
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 # `all_verify_interface_header_sets` compiles alone each public header that no file of its own name
@@ -31,7 +38,7 @@ endif()
 # A failed check names its file from here on, wherever the tree stands.
 add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # Wrong about std::variant and std::optional wherever g++ 12 inlines their moves; which places those
+  # Wrong about std::variant and std::optional wherever g++ inlines their moves; which places those
   # are changes with every flag. The sanitizers and clang++ look for what it looks for.
   add_compile_options(-Wno-maybe-uninitialized)
 endif()
@@ -75,6 +82,7 @@ function(quorate_library folder)
   set_target_properties(quorate_${folder} PROPERTIES
     POSITION_INDEPENDENT_CODE ON
     EXPORT_NAME ${folder})
+  # The headers stay C++20, so that a program which embeds the library keeps its own standard.
   target_compile_features(quorate_${folder} PUBLIC cxx_std_20)
   list(TRANSFORM arg_FRONT REPLACE ".+" "${PROJECT_SOURCE_DIR}/quorate/\\0.h")
   list(APPEND headers ${arg_FRONT})

@@ -1,5 +1,6 @@
 # With QUORATE_HARDENED, everything is built with the hardening flags that Debian gives its own packages. They
-# are asked for, since they differ between releases and processors.
+# are asked for, since they differ between releases and processors. The programs also take the standard library
+# of their compiler along, since that of the machine which installs them may be older.
 option(QUORATE_HARDENED "Build with Debian's hardening flags; needs dpkg-dev" OFF)
 if(NOT QUORATE_HARDENED)
   return()
@@ -21,3 +22,4 @@ foreach(kind IN ITEMS CPPFLAGS CXXFLAGS LDFLAGS)
     add_compile_options(${flags})
   endif()
 endforeach()
+add_link_options(-static-libstdc++)

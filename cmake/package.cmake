@@ -147,7 +147,7 @@ set(CPACK_DEBIAN_DEVEL_PACKAGE_NAME libquorate-dev)
 set(CPACK_DEBIAN_DEVEL_PACKAGE_RECOMMENDS quoratectl)
 set(CPACK_DEBIAN_DEVEL_PACKAGE_SECTION libdevel)
 set(CPACK_COMPONENT_DEVEL_DESCRIPTION "Multi-Paxos library: headers and static libraries
-A replicated log, exactly-once commands and linearizable reads for a C++20 program, and a simulator that
+A replicated log, exactly-once commands and linearizable reads for a C++ program, and a simulator that
 crashes it.")
 
 set(CPACK_DEBIAN_LOCKD_PACKAGE_NAME quorate-lockd)

@@ -43,7 +43,7 @@ includedir=${prefix}/@CMAKE_INSTALL_INCLUDEDIR@/quorate
 libdir=${prefix}/@CMAKE_INSTALL_LIBDIR@
 
 Name: quorate-@folder@
-Description: Quorate's library @folder@; compile with -std=c++20
+Description: Quorate's library @folder@; compile with -std=c++20 or later
 Version: @PROJECT_VERSION@
 Requires: @requires@
 Cflags: @flags@

@@ -3,7 +3,6 @@
 #
 # An upgraded package brings files with the date of the package. Those are older than the precompiled header, so the
 # build tool sees no change. Therefore each build first runs this file as a script, which lists dates and sizes.
-# clang 14's own -verify-pch crashes on our headers.
 function(quorate_renew_when_stale target)
   set(header ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir/cmake_pch.hxx)
   set(listing ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dates)
@@ -19,12 +18,12 @@ endfunction()
 if(NOT CMAKE_SCRIPT_MODE_FILE)
   return()
 endif()
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 separate_arguments(flags UNIX_COMMAND "${flags}")
 list(REMOVE_ITEM folders "")
 list(TRANSFORM folders PREPEND -I)
 # -H prints each header after some dots. An error is left to the real compilation.
-execute_process(COMMAND ${compiler} -std=c++20 ${flags} ${folders} -M -H -x c++ ${header}
+execute_process(COMMAND ${compiler} -std=c++23 ${flags} ${folders} -M -H -x c++ ${header}
   OUTPUT_QUIET ERROR_VARIABLE said)
 string(REGEX MATCHALL "\n\\.+ [^\n]+" files "\n${said}")
 list(TRANSFORM files REPLACE "^\n\\.+ " "")

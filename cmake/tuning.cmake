@@ -13,7 +13,7 @@ if(QUORATE_TUNING STREQUAL "train")
   set(options -fprofile-generate)
 elseif(QUORATE_TUNING STREQUAL "use")
   # Threads lose some of each other's counts, which the correction evens out. The last two warnings are wrong
-  # about short strings in g++ 12, once it has inlined across libraries.
+  # about short strings, once g++ has inlined across libraries.
   set(options -fprofile-use -fprofile-partial-training -fprofile-correction -flto=auto
     -Wno-missing-profile -Wno-stringop-overflow -Wno-stringop-overread)
 else()

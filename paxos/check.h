@@ -16,15 +16,11 @@
 // to stderr and aborts: a replica that has broken a rule must not say another word. `tag` is the
 // rule's tag, or a word naming the contract. The values are evaluated and turned into text only on
 // failure, so `it->second` after `it == end()` is fine.
-#define PAXOS_CHECK(tag, ...)                                                       \
-  (static_cast<bool>(PAXOS_CHECK_FIRST(__VA_ARGS__, 0))                             \
-       ? static_cast<void>(0)                                                       \
-       : ::paxos::CheckFailed(tag, #__VA_ARGS__, __FILE__, __LINE__,                \
-                              ::paxos::check_internal::ValueTexts(PAXOS_CHECK_REST( \
-                                  __VA_ARGS__, ::paxos::check_internal::EndOfValues{}))))
-
-// Always called with one argument more than the user gave, since an empty variadic list is a
-// warning in clang 14.
+#define PAXOS_CHECK(tag, ...)                                        \
+  (static_cast<bool>(PAXOS_CHECK_FIRST(__VA_ARGS__))                 \
+       ? static_cast<void>(0)                                        \
+       : ::paxos::CheckFailed(tag, #__VA_ARGS__, __FILE__, __LINE__, \
+                              ::paxos::check_internal::ValueTexts(PAXOS_CHECK_REST(__VA_ARGS__))))
 #define PAXOS_CHECK_FIRST(first, ...) first
 #define PAXOS_CHECK_REST(first, ...) __VA_ARGS__
 
@@ -54,10 +50,6 @@ CheckFailureHandler SetCheckFailureHandler(CheckFailureHandler handler);
                               std::string_view file, int line, const std::string& value_texts);
 
 namespace check_internal {
-
-struct EndOfValues {};
-
-inline void AppendValueText(const EndOfValues& /*end*/, std::string* /*out*/) {}
 
 template <class T>
 void AppendValueText(const T& value, std::string* out) {

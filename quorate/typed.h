@@ -15,27 +15,11 @@
 #pragma once
 
 #include <string>
-#include <type_traits>
 #include <utility>
 
 #include "paxos/typed/calls.h"
 #include "paxos/typed/machine.h"
 #include "quorate/client.h"
-
-namespace paxos::detail {
-
-template <class T>
-concept OwningAggregate = std::is_aggregate_v<T> && !std::is_trivially_destructible_v<T>;
-
-template <class Operation>
-void RefuseToAwait() {
-  static_assert(
-      !requires { &Operation::await_ready; },
-      "g++ 12 destroys a temporary struct in a co_await expression twice: keep the call "
-      "or question in a variable, and pass that without std::move");
-}
-
-}  // namespace paxos::detail
 
 namespace paxos::service {
 
@@ -75,20 +59,6 @@ class TypedClient {
   auto AsyncAsk(const Given& question, Token&& token) const {
     return AsyncAsk(question, {}, std::forward<Token>(token));
   }
-
-#if defined(__GNUC__) && !defined(__clang__) && __GNUC__ < 13
-  // These take a temporary struct, which this compiler destroys twice in a co_await expression.
-  template <paxos::detail::OwningAggregate Given, class... Rest>
-  auto AsyncCall(const Given&& call, Rest&&... rest) const {
-    paxos::detail::RefuseToAwait<decltype(AsyncCall(call, std::forward<Rest>(rest)...))>();
-    return AsyncCall(call, std::forward<Rest>(rest)...);
-  }
-  template <paxos::detail::OwningAggregate Given, class... Rest>
-  auto AsyncAsk(const Given&& question, Rest&&... rest) const {
-    paxos::detail::RefuseToAwait<decltype(AsyncAsk(question, std::forward<Rest>(rest)...))>();
-    return AsyncAsk(question, std::forward<Rest>(rest)...);
-  }
-#endif
 
   // For all else. AskLocal takes EncodeQuestion, and DecodeReply reads its answer.
   [[nodiscard]] Client& client() const { return *client_; }

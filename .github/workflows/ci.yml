@@ -26,9 +26,7 @@ jobs:
         with:
           fetch-depth: 0  # the linters compare with an earlier commit
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2  # for a real Consul
-        with:
-          init-shell: none
+      - uses: ./.github/actions/toolchain
       - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4
@@ -46,6 +44,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: ./.github/actions/toolchain
       - id: list
         shell: bash  # with pipefail
         run: |
@@ -73,9 +72,7 @@ jobs:
         with:
           fetch-depth: 0  # the rolling upgrades build the earlier releases
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
+      - uses: ./.github/actions/toolchain
       - name: Choose seeds that no other run has, above those of the job simulator
         run: echo "QUORATE_FIRST_SEED=$((10 ** 12 + GITHUB_RUN_NUMBER * 1000000))" >>"$GITHUB_ENV"
       - name: Let root clone the checkout, and the tests' other users reach it
@@ -107,6 +104,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: ./.github/actions/toolchain
       - run: ./dev mutants --only "$ONLY" --seeds 10000
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v4
@@ -126,6 +124,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: ./.github/actions/toolchain
       - name: Simulate for an hour, with seeds that no other run has
         run: >
           ./dev fuzz ${{ matrix.which }} --first "$((GITHUB_RUN_NUMBER * 1000000))" --seeds 1000000 --time-limit 3600
@@ -146,6 +145,7 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
+      - uses: ./.github/actions/toolchain
       - name: Build the last release
         run: |
           sudo apt-get update
@@ -169,6 +169,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: ./.github/actions/toolchain
       - run: ./dev parsers --seconds 1800
       - name: Keep the input that failed
         if: failure()

@@ -1,7 +1,7 @@
 # The examples, against an installed Quorate:
 #
 #   cmake -B build && cmake --build build && build/store/store --help
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(quorate_examples LANGUAGES CXX)
 
 find_package(quorate REQUIRED COMPONENTS service OPTIONAL_COMPONENTS sim)

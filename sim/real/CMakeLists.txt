@@ -9,7 +9,7 @@ find_package(SQLite3 3.37)
 if(NOT SQLite3_FOUND)
   return()
 endif()
-quorate_program(realsim LINK quorate::realsim quorate_lock_sim quorate_lockd SQLite::SQLite3)
+quorate_program(realsim LINK quorate::realsim quorate_lock_sim quorate_lockd SQLite3::SQLite3)
 target_sources(realsim PRIVATE ${PROJECT_SOURCE_DIR}/lockservice/lockd/forked_heap.cc)
 quorate_link_first(realsim quorate_paxos quorate_storage quorate_net quorate_service)
 # It is for work on Quorate itself, and is not installed.

@@ -1,5 +1,5 @@
 # A user's project against an installed Quorate, whose examples are in EXAMPLES.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(embed LANGUAGES CXX)
 enable_testing()
 # A program that asks for a release gets any later one.

@@ -59,7 +59,7 @@ void KeyHistory::DropLargestValues() {
 
 KeyHistory::Events KeyHistory::After(Revision revision) const {
   const auto first = events_.begin() + static_cast<std::ptrdiff_t>(older_);
-  return {std::max(first, ForWatchers(revision).first), events_.end()};
+  return {std::max(first, ForWatchers(revision).begin()), events_.end()};
 }
 
 KeyHistory::Events KeyHistory::ForWatchers(Revision after) const {

@@ -15,6 +15,7 @@
 #include <cstddef>
 #include <deque>
 #include <memory>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -40,14 +41,7 @@ struct KeyEvent {
 
 class KeyHistory {
  public:
-  // clang 14 cannot compile libstdc++'s subrange.
-  struct Events {
-    std::deque<KeyEvent>::const_iterator first;
-    std::deque<KeyEvent>::const_iterator behind;
-    [[nodiscard]] auto begin() const { return first; }
-    [[nodiscard]] auto end() const { return behind; }
-    [[nodiscard]] std::size_t size() const { return static_cast<std::size_t>(behind - first); }
-  };
+  using Events = std::ranges::subrange<std::deque<KeyEvent>::const_iterator>;
 
   explicit KeyHistory(const LockTableOptions& options) : options_(options) {}
 

@@ -1,6 +1,6 @@
 # A user's project that takes Quorate from its repository: of all that is there, only what the program
 # links to is built.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(fetch LANGUAGES CXX)
 enable_testing()
 

@@ -1,5 +1,5 @@
 # Against an installed Quorate: cmake -B build && cmake --build build && build/store --help
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(store LANGUAGES CXX)
 find_package(quorate REQUIRED COMPONENTS service OPTIONAL_COMPONENTS sim)
 
