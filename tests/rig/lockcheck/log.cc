@@ -4,6 +4,8 @@
 #include <optional>
 
 #include "paxos/codec/archive.h"
+#include "paxos/core/first_index.h"
+#include "paxos/core/log_position.h"
 #include "paxos/levels.h"
 
 namespace rig {
@@ -99,6 +101,9 @@ void LogReplay::Apply(Slot slot, const Entry& entry) {
     if (change->version == members_version() + 1) members_ = std::move(change);  // [M1]
     return;
   }
+  if (!paxos::IsForStateMachine(entry)) return;
+  if (const auto first = paxos::detail::FirstIndexIn(entry); first && index_.value() == 0)
+    index_ = first->prev();
   for (const Command& command : entry.commands) Apply(slot, command);
 }
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "paxos/codec/archive.h"
+#include "paxos/core/first_index.h"
 
 namespace rig::lockcheck_log_test {
 namespace {
@@ -61,6 +62,18 @@ Violations Check(const std::vector<Answer>& answers, const std::vector<ReplicaLo
 
 TEST(LockcheckLogTest, FindsEveryAnswerOnEveryReplica) {
   EXPECT_EQ(Check({AcquireAnswer(), ReleaseAnswer()}, ThreeReplicas()), Violations{});
+}
+
+TEST(LockcheckLogTest, NumbersALogFromItsOpening) {
+  const SessionId session{501};
+  const Command acquire = paxos::EncodeCommand(
+      paxos::SessionCall{session, 1, 1, paxos::Encode(lockservice::Operation(kAcquire)), {}});
+  const ReplicaLog replica{"n1",
+                           {EntryOf(paxos::detail::OpeningCommand(paxos::CommandIndex{500})),
+                            EntryOf(Open()), EntryOf(acquire)},
+                           {}};
+  const Answer answer{session, 1, RequestText(kAcquire), "Granted{token=501 count=1}"};
+  EXPECT_EQ(Check({answer}, {replica}), Violations{});
 }
 
 TEST(LockcheckLogTest, FindsACommandThatAReplicaHasAcceptedOnly) {
