@@ -120,7 +120,8 @@ CLI::App* AddGenesis(CLI::App& app, GenesisFlags& flags) {
 void AddAgain(CLI::App& command, bool& again) {
   command.add_flag("--again", again,
                    "Make the disk although a note beside the cluster file says that the node has "
-                   "got one before. Only if no server has ever run on that one");
+                   "got one before. Only if no server has ever run on that one. It also accepts a "
+                   "cluster file of release 0.6, whose cluster is being founded just now");
 }
 
 CLI::App* AddInit(CLI::App& app, InitFlags& flags) {
