@@ -65,14 +65,15 @@ TEST(LockcheckLogTest, FindsEveryAnswerOnEveryReplica) {
 }
 
 TEST(LockcheckLogTest, NumbersALogFromItsOpening) {
-  const SessionId session{501};
+  const SessionId session{1'800'000'000'000'001};
   const Command acquire = paxos::EncodeCommand(
       paxos::SessionCall{session, 1, 1, paxos::Encode(lockservice::Operation(kAcquire)), {}});
-  const ReplicaLog replica{"n1",
-                           {EntryOf(paxos::detail::OpeningCommand(paxos::CommandIndex{500})),
-                            EntryOf(Open()), EntryOf(acquire)},
-                           {}};
-  const Answer answer{session, 1, RequestText(kAcquire), "Granted{token=501 count=1}"};
+  const ReplicaLog replica{
+      "n1",
+      {EntryOf(paxos::detail::OpeningCommand(paxos::CommandIndex{1'800'000'000'000'000})),
+       EntryOf(Open()), EntryOf(acquire)},
+      {}};
+  const Answer answer{session, 1, RequestText(kAcquire), "Granted{token=1800000000000001 count=1}"};
   EXPECT_EQ(Check({answer}, {replica}), Violations{});
 }
 
