@@ -192,6 +192,7 @@ class Fleet final : public Hosts {
     Command backup = Doing("backup", [this](AdminClient& admin) { return BackUpAndLook(admin); });
     backup.then = [this, strike = std::move(strike)](Supervisor& supervisor) {
       world_.is_in_disaster = true;
+      ++world_.fleet_losses;
       strike(supervisor);
     };
     return backup;

@@ -32,7 +32,8 @@ void ClientJudge::OnServed() {
 void ClientJudge::OnToldOfAnother(const Status& error) {
   was_told_ = true;
   world_.Hit(RealMark::kClientTold);
-  if (made_in_ == world_.instance() && !is_made_in_disaster_)
+  if (made_in_ == world_.instance() && fleet_losses_ == world_.fleet_losses &&
+      !is_made_in_disaster_)
     world_.Fail("OUTLIVED", "a client that knows only one instance is told: " + error.message());
 }
 

@@ -48,6 +48,7 @@ class ClientJudge {
   // Until all is ready, it may meet what is left of the instance before.
   const bool is_made_in_disaster_ = world_.is_in_disaster;
   const std::size_t made_in_ = world_.instance();
+  const int fleet_losses_ = world_.fleet_losses;
   std::optional<std::size_t> used_;
   bool was_told_ = false;  // since it was served by that instance
 };

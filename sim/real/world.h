@@ -150,6 +150,7 @@ struct World {
   std::string difference;          // between the versions
   bool has_disasters = false;      // set it before the deployment is made
   std::deque<Disaster> disasters;  // that the cluster has outlived
+  int fleet_losses = 0;            // the workload `fleet` restores groups within one instance
   bool is_founded = false;
   bool is_in_disaster = false;  // from the loss of whole groups until all is ready again
   bool is_rush = false;         // all clients are busy
