@@ -12,6 +12,7 @@ namespace {
 class NewClusterTest : public SessionsFixture {
  protected:
   void SetUp() override {
+    // NOLINTNEXTLINE(bugprone-parent-virtual-call): the sessions are opened in the new cluster.
     ASSERT_NO_FATAL_FAILURE(ClusterTest::SetUp());
     ClusterFile file = *ReadClusterFile(cluster_file());
     file.made = FirstOfEpoch(30);
