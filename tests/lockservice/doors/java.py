@@ -17,6 +17,7 @@ def compiled(library: str, *sources: str) -> list[str]:
     ./dev installs the library's jars into build/LIBRARY. QUORATE_LIBRARY may name another folder."""
     jars = os.path.join(os.environ.get(f"QUORATE_{library.upper()}", f"{BUILD}/{library}"), "*")
     classes = unittest.enterModuleContext(tempfile.TemporaryDirectory())
-    run(["javac", *(f"-J{option}" for option in OPTIONS), "-cp", jars, "-d", classes, *sources])
+    run(["javac", *(f"-J{option}" for option in OPTIONS), "--release", "25", "-cp", jars, "-d", classes,
+         *sources])
     return ["java", *OPTIONS, "-Dslf4j.internal.verbosity=ERROR", "-cp", f"{classes}:{jars}",
             os.path.basename(sources[0]).removesuffix(".java")]

@@ -12,7 +12,6 @@ from story import Extends
 
 DOORS = os.path.realpath(f"{__file__}/../..")
 HOLDERS = f"{DOORS}/life/holders"
-GO = os.environ.get("QUORATE_GO", "go")  # the clients of Redis need a newer one than Debian has
 
 
 class Library(NamedTuple):
@@ -37,11 +36,16 @@ def in_python(script, *folders):
     return lambda: ["env", f"PYTHONPATH={path}", "/usr/bin/python3", "-B", f"{HOLDERS}/{script}"]
 
 
+def with_pypi(script):
+    """The tests' own folders are not on its path, since Sherlock would take etcd/ for a client of etcd."""
+    return lambda: ["env", f"PYTHONPATH={java.BUILD}/pip", "python3", "-B", f"{HOLDERS}/{script}"]
+
+
 def in_go(source, module):
     """It is built in another test's module, which pins the libraries."""
     def build():
         program = os.path.join(unittest.enterModuleContext(tempfile.TemporaryDirectory()), "holders")
-        run([GO, "build", "-buildvcs=false", "-o", program, f"{HOLDERS}/serve.go", f"{HOLDERS}/{source}"],
+        run(["go", "build", "-buildvcs=false", "-o", program, f"{HOLDERS}/serve.go", f"{HOLDERS}/{source}"],
             cwd=f"{DOORS}/{module}")
         return [program]
     return build
@@ -64,7 +68,7 @@ REDIS_PY = at("redis", on_call="redis-py") + at("sentinel", on_call="redis-py-se
 
 PROGRAMS = {
     "debian": Program(in_python("redis_holders.py"), REDIS_PY),
-    "pypi": Program(in_python("redis_holders.py", f"{java.BUILD}/pip"), REDIS_PY + at(
+    "pypi": Program(with_pypi("redis_holders.py"), REDIS_PY + at(
         "redis", on_call="pottery aioredlock sherlock python-redis-lock", never="celery-singleton")),
     "python": Program(in_python("lease_holders.py"), [
         *at("etcd", on_call="etcd3gw python-etcd3 tooz-etcd"),

@@ -34,6 +34,7 @@ def pottery(address, name):
 
 
 def aioredlock(address, name):
+    import setuptools  # noqa: F401  it supplies the distutils that aioredlock imports
     from aioredlock import Aioredlock, LockAcquiringError, LockError
     manager, loop, held = Aioredlock([host_and_port(address)], retry_count=1), asyncio.new_event_loop(), None
     threading.Thread(target=loop.run_forever, daemon=True).start()

@@ -3,6 +3,7 @@
 import asyncio
 import logging
 
+import setuptools  # noqa: F401  it supplies the distutils that aioredlock imports
 import aioredlock
 from run import TTL_MS, Attempt, run, show
 

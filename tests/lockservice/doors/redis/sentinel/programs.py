@@ -17,7 +17,6 @@ from collections.abc import Iterator
 from cluster import run
 
 FOLDER = os.path.dirname(os.path.realpath(__file__))
-GO = os.environ.get("QUORATE_GO", "go")  # go-redis and redsync need a newer one than Debian has
 GO_SOURCE = os.path.join(FOLDER, "go")
 PIP = os.path.realpath(f"{FOLDER}/../../../../../build/pip")
 
@@ -26,10 +25,10 @@ PIP = os.path.realpath(f"{FOLDER}/../../../../../build/pip")
 def built() -> Iterator[dict[str, list[str]]]:
     """Their commands by name."""
     assert os.path.isdir(f"{PIP}/redis"), "./dev test --full installs the newest redis-py"
-    redis_py = ["/usr/bin/python3", "-B", f"{FOLDER}/redis_py.py"]
+    redis_py = ["-B", f"{FOLDER}/redis_py.py"]
     with tempfile.TemporaryDirectory() as folder:
-        run([GO, "build", "-buildvcs=false", "-o", f"{folder}/redsync", "."], cwd=GO_SOURCE)
-        yield {"redis-py-debian": redis_py,
-               "redis-py-newest": ["env", f"PYTHONPATH={PIP}", *redis_py],
+        run(["go", "build", "-buildvcs=false", "-o", f"{folder}/redsync", "."], cwd=GO_SOURCE)
+        yield {"redis-py-debian": ["/usr/bin/python3", *redis_py],
+               "redis-py-newest": ["env", f"PYTHONPATH={PIP}", "python3", *redis_py],
                "ioredis": ["node", f"{FOLDER}/ioredis.js"],
                "redsync": [f"{folder}/redsync"]}

@@ -1,6 +1,6 @@
 module quorate/redis-libraries
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/bsm/redislock v0.10.0
@@ -8,7 +8,7 @@ require (
 	github.com/redis/go-redis/v9 v9.24.1
 	github.com/redis/rueidis v1.0.80
 	github.com/zeromicro/go-zero v1.11.0
-	golang.org/x/sys v0.50.0
+	golang.org/x/sys v0.51.0
 )
 
 require (
