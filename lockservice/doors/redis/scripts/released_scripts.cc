@@ -42,6 +42,11 @@ constexpr auto kReleasedScripts = std::to_array<ReleasedScript>({
      {Verb::kKeep, Wording::kOneOrZero, Argv::kValueSeconds}},
     {"bfb9f817b2e860fe4fc58656b2bf657d3fdc2be1", "743eeb23a5930a7f644e7a6be89b9e8a4c3657bb",
      {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
+    // Sherlock 0.5: renew, release. Its acquire with `fencing` keeps a counter, so it runs as Lua
+    {"8cd4ac361aba62225f762ca2e72e7ca5d29ab5e5", "24e7d71afc2e8f67c2b248b208effc62919ba213",
+     {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtl, KeyCount::kOne, ZeroTtl::kIsEndless}},
+    {"4b8ef65930aaadb0e5c2b66b00c6e1f691ae4bdc", "fb107c36cda1dc4061f72aeb86ec7f8e1be4ee6d",
+     {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
     // aioredlock 0.7: set, unset, ttl
     {"c75a9bf1538efcdb1f383acc3e273c5089d57e58", "d0aa2b73ba4f70bc72027b8e0135bf28b3232d10",
      {Verb::kTryOrKeep, Wording::kOkOrError, Argv::kValueTtl}},
