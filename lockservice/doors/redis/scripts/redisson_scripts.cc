@@ -1,11 +1,33 @@
-// The scripts of Redisson 3.17.0 to 4.8.0, as in released_scripts.cc.
+// The scripts of Redisson 3.17.0 to 4.9.0, as in released_scripts.cc.
+#include <algorithm>
 #include <array>
 
+#include "lockservice/doors/redis/scripts/holding.h"
 #include "lockservice/doors/redis/scripts/redisson.h"
 #include "lockservice/doors/redis/scripts/semaphores.h"
 
 namespace lockservice::doors::redis {
 namespace {
+
+// The procedure expects the request as the last key, or the error as the last argument. A fair lock
+// has these as the fifth, and from 4.9 on has more behind them, which only Redis needs.
+template <Procedure kProcedure>
+void WithFiveOfEach(Client& client, const ScriptCall& call) {
+  const auto five = [](Words words) { return words.first(std::min<std::size_t>(words.size(), 5)); };
+  kProcedure(client, {five(call.keys), five(call.argv)});
+}
+
+// The watchdog says that a fair lock's waiters are alive. Here their own tries do (kAskAgainMax).
+void KeepFairWaiters(Client& client, const ScriptCall& /*call*/) { client.Out().Nil(); }
+
+// ARGV: the thread and its new TTL, which may be shorter. 1, or 0 if it is no holder.
+void RetimeThread(Client& client, const ScriptCall& call) {
+  const std::optional<std::string> name = client.NameOf(call.Key(1));
+  const auto ttl = ParseTtl(call.Argument(2), kMillisecond);
+  if (!name || !client.Has(ttl)) return;
+  Retime(client, *name, std::string(call.Argument(1)), *ttl,
+         [&client](const bool& yes) { client.Out().Integer(yes ? 1 : 0); });
+}
 
 // clang-format off
 constexpr auto kRedissonScripts = std::to_array<ReleasedScript>({
@@ -52,6 +74,9 @@ constexpr auto kRedissonScripts = std::to_array<ReleasedScript>({
     // from 3.17.0, for multi-locks
     {"3fd750e0b43af99dbd223e5523718f18cded3664", "1996012683b35dca213280034d744f9a75c27e27",
      Runs(redisson::Expire)},
+    // from 4.9.0
+    {"d369105152a52ecf39a7c7c72147ac28e844cc78", "02ce9e90366d5f143b43cdce5ce83bfea77f3b90",
+     Runs(RetimeThread)},
     // ---- RFencedLock
     // from 3.19.0
     {"46b5551ba403d6152a7a6eca122e08728d6c8c66", "47fd6ca1c46a0ddd2245745960e0ac92a65f99a2",
@@ -63,8 +88,11 @@ constexpr auto kRedissonScripts = std::to_array<ReleasedScript>({
     // 3.17.0 to 3.30.0
     {"aa0a28d2eb7cbeb50151315a58eb75302d8dfa40", "e862e111c564e98e6f84c7e4b746ffa007bc1249",
      Runs(redisson::Lock)},
-    // from 3.31.0
+    // 3.31.0 to 4.8.0
     {"d20501c26a30adf6fb0fe9883bbbcc497e6157e2", "e765e8e98b206bd60786c3b28673306f25916575",
+     Runs(redisson::Lock)},
+    // from 4.9.0
+    {"737670bbabd30a22fc4798fab37e2f1a8e1ec4ea", "79a0b5bbdf05212dfdc1c284cd4c7dd763243a51",
      Runs(redisson::Lock)},
     // 3.17.0 to 3.30.0
     {"762bfafa6be221431a0b668685dd15c926483619", "4e75ead9dbab3b661e360073b497a709f67e2f13",
@@ -75,15 +103,24 @@ constexpr auto kRedissonScripts = std::to_array<ReleasedScript>({
     // 3.32.0 to 3.44.0
     {"929defe0321e0a4c943b4244951d3a730b6eaabc", "3a11b5bd7d6d06e460f2b5715633b20554e9ecdc",
      Runs(redisson::FairLock)},
-    // from 3.45.0
+    // 3.45.0 to 4.8.0
     {"8f6ed299ffd259f0539c20f89253998c0777ea75", "83a99d1b841f073fc962a7c660f36058d645e386",
      Runs(redisson::FairLock)},
-    // from 4.6.1
+    // from 4.9.0
+    {"40cbdddefd5c54b98e0d3c1181a153d6f8a06a36", "acb16891e316158b622fabed6713a9913c94f25a",
+     Runs(redisson::FairLock)},
+    // 4.6.1 to 4.8.0
     {"5bea9498faee85066db11f2f8bf80fccbf222eaf", "43f9e375c768093fe4d90c9a4f537182f0fb85af",
      Runs(redisson::LockOnce)},
-    // from 4.6.1
+    // from 4.9.0
+    {"7c85e4e5d551bb1bed03a09f57a0dd4efe1dac92", "751a0f0e873a4aa1874870d835ec670329c4dfee",
+     Runs(WithFiveOfEach<redisson::LockOnce>)},
+    // 4.6.1 to 4.8.0
     {"46724422f148047badd768b1b1a3d750d86bded2", "b9573674276357fb6da255ca8c912a2ce3de2879",
      Runs(redisson::FairLockOnce)},
+    // from 4.9.0
+    {"30a551e4f0ced1ddebab1aa3489b36ac6ee7c550", "7e1e9a717d501c8c38b4c007266794a66760c2a5",
+     Runs(WithFiveOfEach<redisson::FairLockOnce>)},
     // 3.17.0 to 3.21.3
     {"35d32367b21753c39b55dc64d1906fee627cc9a8", "592e1ec898cc83f962dd45ddeed28e22566b2938",
      Runs(redisson::UnlockOrFree)},
@@ -93,21 +130,33 @@ constexpr auto kRedissonScripts = std::to_array<ReleasedScript>({
     // 3.24.0 to 3.30.0
     {"ca303f8587d0942f8a0021f62338626ca4dd0118", "8200707cfad4a69f4b5094fd8e404b856411bfab",
      Runs(redisson::UnlockOrFree)},
-    // from 3.31.0
+    // 3.31.0 to 4.8.0
     {"367f80bd2e300e411fb0936d9b601e5bcb3fd4b6", "4c848b35f19998e24f811997a0024ae3e8b3f9e0",
      Runs(redisson::UnlockOrFree)},
+    // from 4.9.0
+    {"2c474b1b4951ae6dacbb79f7a9d82b3788c774be", "598aa70691ea5a90cff2eb2534ba1feb1f276a5c",
+     Runs(WithFiveOfEach<redisson::UnlockOrFree>)},
     // 3.17.0 to 3.21.3
     {"95cdf4b03f82c82edf987c7d216b4b67d861b14f", "541067cf87ded032d114136123d1cb6af0d79304",
      Runs(redisson::ForceUnlockAny)},
     // 3.22.0 to 3.30.0
     {"047c11d7fec40d0102fe9903ff1e19e9a1dec610", "ff315c3b3be6a243482df4ced5820744a7a5207c",
      Runs(redisson::ForceUnlockAny)},
-    // from 3.31.0
+    // 3.31.0 to 4.8.0
     {"71ed11d4e4818119ac560b3d670a7f08256afc46", "df0dd28a29a8a3fd938a96b92e82bd05135ef833",
      Runs(redisson::ForceUnlockAny)},
-    // from 3.17.0
+    // from 4.9.0
+    {"13ccae82c8b67bc6bca32ee3ed6c2c96ce866a54", "c39da16101238818827891de9f718a456b06bc60",
+     Runs(redisson::ForceUnlockAny)},
+    // 3.17.0 to 4.8.0
     {"d1ddef65ad80886b5d36e023c99930044ddd653a", "e7432892d17cb3978db67c546b35064cf2afba89",
      Runs(redisson::LeaveQueue)},
+    // from 4.9.0
+    {"3ca5f24bcd95530e37030688932ebf497f7f1830", "b628c1ae600ab60fdd4fddc3b15df1dbd141dc1e",
+     Runs(redisson::LeaveQueue)},
+    // from 4.9.0
+    {"06daf4d397ae38bffd2c85a2a01394011f537908", "f92aca1597839da55e0e36cd432e12437dc920fa",
+     Runs(KeepFairWaiters)},
     // ---- RReadWriteLock
     // from 3.17.0
     {"95553a6ff11176c18e71344e89d116b06fd6f753", "8153b06b97ab4a9e81b58af749f9bd3590357c90",
@@ -142,8 +191,11 @@ constexpr auto kRedissonScripts = std::to_array<ReleasedScript>({
     // 4.0.0 to 4.3.1
     {"d6564f42b98d6eece0e940a478ee248f80b8a90a", "8d893e2d192c1336a17aa5d28bcfe0ff0cf38c65",
      Runs(redisson::RenewReadersOfMany)},
-    // from 4.6.1
+    // 4.6.1 to 4.8.0
     {"38d2b478dfbe264ab67c221b7e4be62245f00ba0", "32884c3fc6ff6fb24093fdc77dd18f8b4b5f9648",
+     Runs(redisson::RenewNamedReaders)},
+    // from 4.9.0
+    {"460fc07f13986fe65befb09ee5e5dbc7e5a5c3c3", "9a7cc6e17287cf7d15397da1e3afd27099734cde",
      Runs(redisson::RenewNamedReaders)},
     // from 3.17.0
     {"6306ba3bf1f563b284bed52d305fce615c6664d9", "15a6616e3ff067eb3513916ba9bbf1e556d2c233",

@@ -56,6 +56,33 @@ TEST_F(RedisArgumentsTest, AnInnerUnlockRenewsByItsOwnLeaseTimeAndNeverShortens)
   EXPECT_EQ(ann_.Ask(CallOf(redisson::SpinUnlock, "1 k 1000 c:1\r\nTTL k")), ":0\r\n:29\r\n");
 }
 
+TEST_F(RedisArgumentsTest, ARepeatedFairUnlockCountsOnceThoughAKeyFollowsItsRequest) {
+  const std::string unlock =
+      "EVALSHA 2c474b1b4951ae6dacbb79f7a9d82b3788c774be 6 k queue timeout channel "
+      "redisson_unlock_latch:{k}:a alive 0 30000 c:1 1700000000000 publish 9000";
+  for (int i = 0; i < 2; ++i) ann_.Ask(CallOf(redisson::FairLock, "1 k 30000 c:1"));
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(ann_.Ask(unlock), ":0\r\n");
+  EXPECT_FALSE(IsFree("k"));
+}
+
+TEST_F(RedisArgumentsTest, AFairReentryGetsItsErrorThoughArgumentsFollowThat) {
+  const std::string call = " 5 k queue timeout alive channel 30000 c:1 1 1 AGAIN publish 0";
+  const std::string lock = "EVALSHA 30a551e4f0ced1ddebab1aa3489b36ac6ee7c550" + call + " 30000";
+  EXPECT_EQ(ann_.Ask(lock), kNil);
+  EXPECT_EQ(ann_.Ask(lock), "-AGAIN\r\n");
+  EXPECT_EQ(ann_.Ask("EVALSHA 7c85e4e5d551bb1bed03a09f57a0dd4efe1dac92" + call), "-AGAIN\r\n");
+}
+
+TEST_F(RedisArgumentsTest, OnlyItsHolderGivesALockALongerOrShorterLeaseTime) {
+  const std::string update = "EVALSHA d369105152a52ecf39a7c7c72147ac28e844cc78 1 k ";
+  EXPECT_EQ(ann_.Ask(update + "c:1 9000"), ":0\r\n");
+  ann_.Ask(CallOf(redisson::Lock, "1 k 30000 c:12"));
+  EXPECT_EQ(ann_.Ask(update + "c:1 9000\r\nTTL k"), ":0\r\n:29\r\n");
+  EXPECT_EQ(ann_.Ask(update + "c:12 60000\r\nTTL k"), ":1\r\n:59\r\n");
+  EXPECT_EQ(ann_.Ask(update + "c:12 9000\r\nTTL k"), ":1\r\n:8\r\n");
+  EXPECT_EQ(CodeOf(ann_.Ask(update + "c:12 0")), "-ERR");
+}
+
 TEST_F(RedisArgumentsTest, AnotherNumberOfPermitsThanAreHeldIsRefused) {
   ann_.Ask(CallOf(semaphores::AddMembers, "1 k 5 3 id 9000 0"));
   EXPECT_EQ(CodeOf(ann_.Ask(CallOf(semaphores::RefreshMembers, "1 k 5 4 id 9000 0"))), "-ERR");

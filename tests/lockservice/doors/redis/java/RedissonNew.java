@@ -1,8 +1,10 @@
-// The stories of RedissonMiddle, and scenes for what Redisson 4.8 has besides.
+// The stories of RedissonMiddle, and scenes for what Redisson 4.9 has besides.
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.redisson.api.RLock;
 import org.redisson.api.RPermitExpirableSemaphore;
 import org.redisson.api.RSemaphore;
@@ -15,6 +17,10 @@ public final class RedissonNew {
     RedissonMiddle.answers();
     startScenesOf("once", RedissonClient::getNonReentrantLock);
     startScenesOf("fair once", RedissonClient::getNonReentrantFairLock);
+    Scene.start("lock retimed", scene -> aHolderSetsItsTime(scene, RedissonClient::getLock));
+    Scene.start("spin retimed", scene -> aHolderSetsItsTime(scene, RedissonClient::getSpinLock));
+    Scene.start("fair retimed", scene -> aHolderSetsItsTime(scene, RedissonClient::getFairLock));
+    Scene.start("long wait", RedissonNew::aFairWaiterKeepsItsPlace);
     Scene.start("release if exists", RedissonNew::aReleaseMakesNoSemaphore);
     Scene.start("lease time", RedissonNew::aPermitTellsItsTime);
   }
@@ -36,6 +42,39 @@ public final class RedissonNew {
     scene.say("another client tries", rival.tryLock());
     lock.unlock();
     scene.say("locked after one unlock", rival.isLocked());
+  }
+
+  static void aHolderSetsItsTime(Scene scene, RedissonOld.Kind kind) {
+    RLock lock = kind.apply(RedissonOld.ours, scene.name), rival = kind.apply(RedissonOld.theirs, scene.name);
+    scene.say("of a free lock", lock.updateLeaseTime(Duration.ofSeconds(50)));
+    lock.lock(100, SECONDS);
+    scene.say("by another client", rival.updateLeaseTime(Duration.ofSeconds(20)));
+    for (int seconds : List.of(200, 50)) {
+      scene.say("to " + seconds, lock.updateLeaseTime(Duration.ofSeconds(seconds)));
+      scene.sayTime("time after " + seconds, lock.remainTimeToLive());
+    }
+    lock.unlock();
+    lock.lock();
+    scene.say("in place of the watchdog", lock.setLeaseTimeIfNotSet(Duration.ofSeconds(100)));
+    lock.unlock();
+  }
+
+  // For longer than a dead waiter keeps its place, at Redis or at the door.
+  static void aFairWaiterKeepsItsPlace(Scene scene) throws Exception {
+    RLock lock = RedissonOld.ours.getFairLock(scene.name), rival = RedissonOld.theirs.getFairLock(scene.name);
+    List<Integer> order = new CopyOnWriteArrayList<>();
+    lock.lock(100, SECONDS);
+    for (int place : List.of(1, 2)) {
+      new Actor().block(() -> {
+        rival.lock(100, SECONDS);
+        order.add(place);
+        rival.unlock();
+      });
+      if (place == 1) SECONDS.sleep(12);
+    }
+    lock.unlock();
+    Scene.await("both turns", () -> order.size() == 2);
+    scene.say("order", order);
   }
 
   static void aReleaseMakesNoSemaphore(Scene scene) {

@@ -10,8 +10,7 @@
     <dependency>
       <groupId>org.redisson</groupId>
       <artifactId>redisson</artifactId>
-      <!-- The door refuses the fair locks of 4.9: redisson_scripts.cc has no rows for their scripts yet. -->
-      <version>4.8.0</version>
+      <version>4.9.0</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
