@@ -85,6 +85,8 @@ class Watches {
     // From the very first revision: that is no position in an earlier cluster.
     if (watchers_[id].seen <= Revision{1} && call_.feed().history.forgotten_here() == Revision{})
       watchers_[id].seen = std::max(watchers_[id].seen, call_.feed().first);
+    // The cluster begins with this revision, so no change has it. Its first answers show it.
+    if (watchers_[id].seen.next() == call_.feed().first) watchers_[id].seen = call_.feed().first;
     watchers_[id].told = call_.feed().applied;
     if (asked.start_revision > 0) LookForMissedEnd(id);
     share_.Resize(watchers_.size());
