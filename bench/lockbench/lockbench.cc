@@ -187,8 +187,10 @@ int RunOnOwnCluster(paxos::net::Runtime& runtime, const Flags& flags) {
               << " the figures mean nothing; use --dir\n";
   const bool with_faults = rig::StrikesLinksOrDisks(rig::StrikesNamed(flags.nemesis));
   const std::string lockd = OwnDirectory() + "/lockd";
-  auto cluster =
-      rig::Cluster::Make({lockd, flags.directory, flags.spawn, with_faults, ClientsMaxFor(flags)});
+  rig::ClusterOptions options{lockd, flags.directory, flags.spawn, with_faults,
+                              ClientsMaxFor(flags)};
+  options.founder = flags.upgrade_from;
+  auto cluster = rig::Cluster::Make(options);
   if (!cluster) return Fail(kSystem, cluster.error().message());
   const auto started = cluster->StartAll(flags.upgrade_from.empty() ? lockd : flags.upgrade_from);
   if (!started.ok()) return Fail(kSystem, started.message());

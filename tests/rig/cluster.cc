@@ -100,16 +100,16 @@ Status Cluster::Create() {
 }
 
 Status Cluster::RunToEnd(const std::vector<std::string>& arguments) const {
-  std::vector<std::string> command{options_.lockd};
+  const std::string& lockd = options_.founder.empty() ? options_.lockd : options_.founder;
+  std::vector<std::string> command{lockd};
   command.insert(command.end(), arguments.begin(), arguments.end());
   const std::string log = File(arguments.front() + ".log");
   paxos::Result<Process> process = Process::Start(command, {log});
   if (!process) return process.error();
   const int code = process->Wait();
   if (code == 0) return Status::Ok();
-  return {ErrorCode::kInternal, options_.lockd + " " + arguments.front() +
-                                    " ended with exit code " + std::to_string(code) + ": " +
-                                    EndOfFile(log)};
+  return {ErrorCode::kInternal, lockd + " " + arguments.front() + " ended with exit code " +
+                                    std::to_string(code) + ": " + EndOfFile(log)};
 }
 
 Status Cluster::Launch(std::size_t node, const std::string& lockd) {

@@ -24,6 +24,7 @@ struct ClusterOptions {
   bool with_faults = false;
   std::uint32_t clients_max = 0;  // connections that a server takes; 0: its default
   std::function<std::string(std::size_t node)> host_of = [](std::size_t) { return "127.0.0.1"; };
+  std::string founder{};  // an older lockd that makes the cluster file and the disks instead
 };
 
 // Where a server stands in a run that changes members.

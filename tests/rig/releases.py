@@ -7,6 +7,7 @@ import subprocess
 from cluster import run
 
 ROOT = os.path.realpath(f"{__file__}/../../..")
+CLANG = "-DCMAKE_CXX_COMPILER=clang++-22"  # releases name a clang++ that ./dev does not install
 
 
 def has_commit(commit: str) -> bool:
