@@ -176,7 +176,7 @@ CLI::App* AddRestore(CLI::App& app, RestoreFlags& flags) {
   restore->footer(R"(
 A new cluster in place of a lost one, whose servers must never start again:
   lockd genesis --from BACKUP --out cluster.json --node n1=127.0.0.1:7101,127.0.0.1:7201
-  lockd restore --cluster cluster.json --name n1 --dir data-n1 --from BACKUP --stopped-for 25h
+  lockd restore --cluster cluster.json --name n1 --dir data-n1 --from BACKUP --stopped-for TIME
 
 Exit codes: those of lockd (lockd --help); 75 if it is too early.
 )");

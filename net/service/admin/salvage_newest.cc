@@ -137,8 +137,9 @@ std::string DescribeChoice(const SalvageInfo& info) {
                      ", and is known to be chosen up to slot " + ShortText(info.chosen) + ".\n";
   for (const std::string& reason : info.passed_over) text += reason + ".\n";
   return text +
-         "Its last calls may never have been acknowledged. Later calls may be missing if another "
-         "server had them, so salvage all directories and backups that are left together.\n";
+         "The last calls of the salvaged state may never have been acknowledged. Later calls may "
+         "be missing if another server had them, so salvage all directories and backups that are "
+         "left together.\n";
 }
 
 }  // namespace paxos::service::detail

@@ -28,7 +28,7 @@ Status ExplainMissing(const std::string& directory) {
           directory +
               " is no data directory. A founder's first one is made by Init. If this server has "
               "run before, see whether its disk is mounted; if the disk is lost, replace the "
-              "server by Join"};
+              "server by Join, or use Salvage and Restore if most disks are lost"};
 }
 
 Result<Setup> ReadSetupFile(const std::string& directory) {
