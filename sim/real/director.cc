@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <thread>
 
 #include "sim/real/damage.h"
@@ -231,8 +232,10 @@ void Director::Outlive() {
   const auto waits = [ready](const ClientUnit& each) { return WaitsSince(each, ready); };
   while (!world_.violation && std::ranges::any_of(world_.clients, waits)) {
     Step();
-    if (World::now() > ready + deployment_.TimeToNotice() + kQuickError)
-      world_.Fail("OUTLIVED", "a cluster was made anew, and a client is slow to hear of that");
+    if (World::now() <= ready + deployment_.TimeToNotice() + kQuickError) continue;
+    for (const ClientUnit& each : world_.clients | std::views::filter(waits))
+      world_.Fail("OUTLIVED",
+                  "a cluster was made anew, and " + each.name() + " is slow to hear of that");
   }
 }
 

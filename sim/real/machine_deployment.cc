@@ -177,7 +177,8 @@ void MachineDeployment::KeepAsking(const ClientPace& pace, LastingClient& client
     const auto under_way = std::make_shared<std::latch>(burst);
     const auto on_end = [=, &client](bool is_question, const Status& status, bool is_served) {
       client.OnEnd(status);
-      if (is_served) pace.OnAnswer(is_question);
+      // News of another cluster is an answer too, and ClientJudge checks that it is true.
+      if (is_served || status.code() == ErrorCode::kForeign) pace.OnAnswer(is_question);
       under_way->count_down();
     };
     for (std::ptrdiff_t i = 0; i < burst; ++i) {
