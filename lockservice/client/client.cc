@@ -329,6 +329,8 @@ void Client::Advance(Instant now, const ResponseBody* answer) {
 }
 
 void Client::Hear(const ResponseBody* answer) {
+  // A new cluster answers before it has an id, and tells that later.
+  if (answered_by_ == paxos::InstanceId{}) answered_by_ = instance();
   for (const paxos::EndedCall& call : calls_.TakeEnded()) {
     if (const auto* answered = std::get_if<paxos::CallAnswered>(&call.end)) {
       OnReply(call, answered->payload);

@@ -331,5 +331,23 @@ TEST_F(ClientTest, AReleaseWithoutAnswerGoesOnAfterItsDeadline) {
   EXPECT_EQ(sent.front().id, id) << "the lock must not stay held for that";
 }
 
+TEST_F(ClientTest, S24_NoticesTheSuccessorOfAClusterThatHadNoIdWhenItAnswered) {
+  const auto tell = [this](std::uint64_t id) {
+    Answer(paxos::detail::kTieRequest,
+           CommandResult{paxos::detail::InstanceNotice(paxos::InstanceId{id})});
+  };
+  OpenSession();
+  tell(1);
+  Disconnect();
+  client.Read(now, GetTotals{});
+  Connect();
+  const RequestId read = std::ranges::find_if(sent, [](const Request& each) {
+                           return std::holds_alternative<ReadRequest>(each.body);
+                         })->id;
+  tell(2);
+  Answer(read, ReadResult{});
+  EXPECT_EQ(client.cluster_changes(), 1U);
+}
+
 }  // namespace
 }  // namespace lockservice::client_client_test
