@@ -4,6 +4,7 @@
 
 #include "net/service/admin/authority_folder.h"
 #include "net/service/names.h"
+#include "net/tls/context.h"
 #include "storage/files/file_system.h"
 
 namespace paxos::service {
@@ -66,6 +67,23 @@ bool IsSameHolder(net::Certified there, const net::Certified& who) {
   return there == who;
 }
 
+// So a server that joins later lets no retired user in again. A name in its own file stays.
+Status ApplyRetiredUsers(const CertificateRequest& request, const net::Certified& who) {
+  const std::string listed = request.authority + "/" + net::kRetiredUsersFile;
+  Result<std::set<std::string>> names = net::ReadRetiredUsers(listed);
+  if (!names) return names.error();
+  if (names->contains(who.user))
+    return {ErrorCode::kConflict, listed + " lists user " + who.user + ": choose another name"};
+  if (names->empty() || who.role != net::Certified::Role::kServer) return Status::Ok();
+  const std::string path = request.folder + "/" + net::kRetiredUsersFile;
+  Result<std::set<std::string>> own = net::ReadRetiredUsers(path);
+  if (!own) return own.error();
+  names->merge(*own);
+  std::string text;
+  for (const std::string& name : *names) text += name + "\n";
+  return detail::PutFile(path, text, kIssuedModes);
+}
+
 }  // namespace
 
 Status IssueCertificate(const CertificateRequest& request) {
@@ -84,6 +102,7 @@ Status IssueCertificate(const CertificateRequest& request) {
                                       request.authority + ": check that path"};
   }
   if (Status made = authority.Exists() ? Status::Ok() : authority.Make(); !made.ok()) return made;
+  if (Status applied = ApplyRetiredUsers(request, who); !applied.ok()) return applied;
   if (who.host.empty()) return authority.Issue(request.folder, {.who = who});
   const bool is_renewal = there || (trusted && detail::IsThere(request.folder + "/tls.key"));
   const std::string record = request.authority + "/issued-hosts/" + who.host;

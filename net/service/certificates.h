@@ -39,6 +39,9 @@ struct CertificateRequest {
 // into the same folder. An old one works until its name is retired (AdminClient), so the authority
 // gives a host's name out only once: a machine that replaces a host gets a new name, or that host's
 // folder. The authority records these names in its folder issued-hosts/.
+//
+// A server also refuses the users that the file retired-users in its folder lists. The authority
+// passes its own file of that name on to each server's folder, and issues nothing for those users.
 Status IssueCertificate(const CertificateRequest& request);
 
 }  // namespace paxos::service

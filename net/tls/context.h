@@ -8,6 +8,7 @@
 #include <ctime>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "net/tls/certified.h"
@@ -33,7 +34,13 @@ struct TlsContext {
   std::optional<Certified> identity{};
   std::time_t expiry = 0;
   std::time_t begin = 0;  // of the certificate that expires then
+  std::shared_ptr<const std::set<std::string>> retired_users{};
 };
+
+// The file beside ca.crt that lists the users whose certificates are refused, one name in a line.
+inline constexpr const char* kRetiredUsersFile = "retired-users";
+// None if the file is missing. kInvalidArgument: no certificate can have one of its names.
+Result<std::set<std::string>> ReadRetiredUsers(const std::string& path);
 
 // kInvalidArgument, as in Tls::Load. If the set is refused as not valid yet, `*begin` is told the
 // time of day from which it is worth another try.

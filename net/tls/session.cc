@@ -22,6 +22,11 @@ constexpr char kAlertByte = '\x15';
 
 TlsSession& SessionOf(BIO* bio) { return *static_cast<TlsSession*>(BIO_get_data(bio)); }
 
+// By the file beside the certificates, or by the register of a host.
+bool IsRetired(const Certified& who, const TlsContext& files, const detail::RetiredNames* names) {
+  return files.retired_users->contains(who.user) || (names != nullptr && names->Has(who));
+}
+
 // When the first certificate of the other side's chain expires.
 std::time_t ExpiryOfOtherSide(const SSL& ssl) {
   const STACK_OF(X509)* const theirs = SSL_get0_verified_chain(&ssl);
@@ -53,7 +58,7 @@ TlsSession::TlsSession(const Tls& tls, End end, std::string* wire)
     return;
   }
   SSL_set_bio(ssl_, bio, bio);
-  if (tls.retired() != nullptr) SSL_set_verify(ssl_, SSL_get_verify_mode(ssl_), VerifyNotRetired);
+  SSL_set_verify(ssl_, SSL_get_verify_mode(ssl_), VerifyNotRetired);
   (end == End::kDialer ? SSL_set_connect_state : SSL_set_accept_state)(ssl_);
 }
 
@@ -124,9 +129,9 @@ int TlsSession::VerifyNotRetired(int is_valid, X509_STORE_CTX* check) {
       static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
   const std::optional<Certified> who = CertifiedBy(*X509_STORE_CTX_get0_cert(check));
   if (!who) return 1;
-  const detail::RetiredNames& retired = *SessionOf(SSL_get_rbio(ssl)).tls_->retired();
-  retired.NoteSeen(*who);
-  if (!retired.Has(*who)) return 1;
+  const Tls& tls = *SessionOf(SSL_get_rbio(ssl)).tls_;
+  if (tls.retired() != nullptr) tls.retired()->NoteSeen(*who);
+  if (!IsRetired(*who, tls.context(), tls.retired())) return 1;
   X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
   return 0;
 }
@@ -150,14 +155,15 @@ Status TlsSession::CheckStillAccepted() {
   if (user_expiry_ && std::time(nullptr) > *user_expiry_)
     return Fail({ErrorCode::kNotPermitted, "TLS: the other side's certificate has expired"});
   const std::uint64_t loads = tls_->loads();
-  if (std::exchange(trusted_at_, loads) != loads && !IsStillTrusted()) {
+  const bool has_reloaded = std::exchange(trusted_at_, loads) != loads;
+  if (has_reloaded && !IsStillTrusted()) {
     return Fail({ErrorCode::kNotPermitted,
                  "TLS: the authority of the other side's certificate is no longer in ca.crt"});
   }
   const detail::RetiredNames* const retired = tls_->retired();
-  if (retired == nullptr || retired->changes() == retirements_) return Status::Ok();
-  retirements_ = retired->changes();
-  if (!certified_ || !retired->Has(*certified_)) return Status::Ok();
+  const std::uint64_t changes = retired != nullptr ? retired->changes() : 0;
+  if (std::exchange(retirements_, changes) == changes && !has_reloaded) return Status::Ok();
+  if (!certified_ || !IsRetired(*certified_, tls_->context(), retired)) return Status::Ok();
   return Fail({ErrorCode::kNotPermitted, "TLS: " + ShortText(*certified_) + " is retired"});
 }
 

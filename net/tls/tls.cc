@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstdint>
 #include <mutex>
+#include <sstream>
 #include <utility>
 
 #include "net/socket.h"
@@ -26,7 +27,7 @@ constexpr std::time_t kCenturySeconds = std::time_t{100} * 365 * 24 * 60 * 60;
 
 // Differs once the file was written or replaced. All 0: it cannot be looked at.
 using FileStamp = std::array<std::int64_t, 4>;
-using FileStamps = std::array<FileStamp, 3>;
+using FileStamps = std::array<FileStamp, 4>;
 
 FileStamp StampOf(const std::string& path) {
   struct stat about {};
@@ -35,8 +36,13 @@ FileStamp StampOf(const std::string& path) {
           about.st_ctim.tv_nsec};
 }
 
+std::string RetiredUsersPathOf(const TlsFiles& files) {
+  return files.authorities.substr(0, files.authorities.rfind('/') + 1) + kRetiredUsersFile;
+}
+
 FileStamps StampsOf(const TlsFiles& files) {
-  return {StampOf(files.authorities), StampOf(files.certificate), StampOf(files.key)};
+  return {StampOf(files.authorities), StampOf(files.certificate), StampOf(files.key),
+          StampOf(RetiredUsersPathOf(files))};
 }
 
 // A link that leads nowhere is not missing: reading it says what is wrong.
@@ -71,7 +77,11 @@ Result<TlsContext> ReadContext(const TlsFiles& paths, std::optional<std::time_t>
   for (PemFile* file : {&files.authorities, &files.certificate, &files.key}) {
     if (Status status = ReadPem(file); !status.ok()) return status;
   }
-  return MakeTlsContext(files, begin);
+  Result<std::set<std::string>> retired = ReadRetiredUsers(RetiredUsersPathOf(paths));
+  Result<TlsContext> context = retired ? MakeTlsContext(files, begin) : retired.error();
+  if (context)
+    context->retired_users = std::make_shared<const std::set<std::string>>(*std::move(retired));
+  return context;
 }
 
 // A server stays who it is. A host's groups may change, but not so that it serves none any more.
@@ -94,6 +104,21 @@ Status CheckSuccessor(const std::optional<Certified>& before, const std::optiona
 }
 
 }  // namespace
+
+Result<std::set<std::string>> ReadRetiredUsers(const std::string& path) {
+  std::set<std::string> names;
+  if (IsMissing(path)) return names;
+  PemFile file{path};
+  if (Status read = ReadPem(&file); !read.ok()) return read;
+  std::istringstream text(file.text);
+  for (std::string name; text >> name;) {
+    if (!IsCertifiableUser(name))
+      return Status(ErrorCode::kInvalidArgument,
+                    path + " must have only the names of users, one in each line");
+    names.insert(name);
+  }
+  return names;
+}
 
 TlsFiles TlsFiles::In(const std::string& directory) {
   const std::string prefix =
