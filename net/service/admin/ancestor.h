@@ -1,7 +1,7 @@
 // The file `ancestor` in the directory of a restored founder: which backup the cluster has begun
 // with. It shows that the cluster is newer than all states of the one that it has replaced
-// (newest_state.h), and decides nothing about what a server does. It is sealed as storage/seal.h
-// describes.
+// (newest_state.h), and makes the server a stranger to other restores of that backup [N3]. It is
+// sealed as storage/seal.h describes.
 #pragma once
 
 #include <cstdint>

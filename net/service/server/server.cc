@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/service/admin/ancestor.h"
 #include "net/service/host/hosted_group.h"
 #include "net/service/server/tuning.h"
 #include "net/service/server/watched_machine.h"
@@ -111,6 +112,7 @@ Server::Server(net::Runtime& runtime, const ServiceOptions& options, const Shell
       on_end_(std::move(on_end)),
       log_(shell.log),
       stop_time_max_(sessions.stop_time_max),
+      is_restored_founder_(detail::ReadAncestor(options.directory).has_value()),
       disk_(std::move(disk)),
       shell_(runtime, shell, *disk_),
       sessions_(sessions, machine, *disk_, shell_.transport(), *this, &shell_.events()),
@@ -141,6 +143,15 @@ Server::Server(net::Runtime& runtime, const ServiceOptions& options, const Shell
     paxos::detail::AddFullPort(status, ports_.CheckRoom());
   });
   if (!machine.HasEqualSnapshots()) backups_.RefuseComparisons();
+}
+
+// [N3] A restore is meant to replace whatever was at its addresses, also an earlier restore of the
+// same backup, whose founders have the same ids. So its founders claim addresses that no other
+// instance has. A leftover server is then a stranger, which can neither stop them nor show a fork.
+paxos::detail::Instance Server::Loop::OwnInstance() const {
+  paxos::detail::Instance own = NodeLoop::OwnInstance();
+  if (server_.is_restored_founder_) own.addresses ^= static_cast<std::uint32_t>(own.id.value());
+  return own;
 }
 
 // [U2] A log that has ended in a bad record may go on with other commands than the history knows.

@@ -76,6 +76,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
     Loop(net::Runtime& runtime, Server& server)
         : NodeLoop(runtime, server.shell_.transport(), server.sessions_.node()), server_(server) {}
     Instant OnTurn(Instant now) override { return server_.EndTurn(now); }
+    [[nodiscard]] paxos::detail::Instance OwnInstance() const override;
 
    private:
     Server& server_;
@@ -133,6 +134,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   const OnEnd on_end_;
   const Log log_;
   const Duration stop_time_max_;
+  const bool is_restored_founder_;
   std::function<std::string()> machine_complaint_;
   const std::unique_ptr<storage::LevelDbStorage> disk_;
   Shell shell_;

@@ -1,4 +1,5 @@
 // N3: two installations with the same names, of which one gets an address of the other.
+#include "quorate/admin.h"
 #include "tests/net/service/cluster.h"
 
 namespace paxos::service::two_clusters_test {
@@ -72,6 +73,34 @@ TEST_F(TwoServiceClustersTest, N3_AClusterCanBeFoundedAtAnAddressThatAnotherStil
   FoundOther("c=" + peer_address_of_c_ + "," + Elsewhere(5));
   Work("ABC", 2);
   ExpectEachToNameTheOtherAndGoOn("100", "2");
+}
+
+TEST_F(TwoServiceClustersTest, N3_ALeftoverOfAnEarlierRestoreOfTheSameBackupIsAStranger) {
+  Found("a");
+  const std::string file = folder_ / "backup";
+  const std::string tag = Backup({.servers = ClientAddress('a'), .timeout = kPatience}, file)->tag;
+  const auto restore_into = [&](const std::string& places, int calls) {
+    services_.clear();
+    for (std::size_t i = 0; i < places.size(); ++i) {
+      Founding founding = FoundingOf(static_cast<char>('a' + i), "abc");
+      founding.cluster += tag;
+      ASSERT_EQ(Restore(OptionsOf(places[i]), founding, file, std::make_unique<Tally>()),
+                Status::Ok());
+      Start(places[i]);
+    }
+    Work(places, calls);
+  };
+  restore_into("ABC", 100);
+  restore_into("xyz", 2);
+  services_.erase('z');
+  Start('C');
+  for (const char name : {'x', 'y', 'C'}) {
+    ASSERT_TRUE(Await(name, [](const NodeStatus& status) {
+      return status.verdict.Has(VerdictCause::kStrangers);
+    }));
+    EXPECT_FALSE(services_[name]->status().verdict.Has(VerdictCause::kFork));
+  }
+  EXPECT_EQ(*services_['x']->Call("add").get(), "3");
 }
 
 }  // namespace paxos::service::two_clusters_test
