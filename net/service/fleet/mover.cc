@@ -198,7 +198,8 @@ Status Mover::Join(HostLink& target) {
     if (namesake->role != MemberRole::kLearner && move_.from != move_.to)
       return RefuseSecondReplica();
     is_read_replica_ = namesake->role == MemberRole::kReadReplica;
-    if (!IsVoterOrLeaving(*namesake))
+    // The host removes a lost read replica itself, once it has the directory of the new one.
+    if (namesake->role == MemberRole::kLearner)
       return ThenLookAgain(Change(RemoveMember{namesake->node}), "a lost replica is removed");
   }
   const MemberInfo* const old = MemberNamed(members_, move_.from);

@@ -213,7 +213,10 @@ Result<PlannedMoves> PlanRepair(const Survey& survey, const std::string& host) {
     const ReplicaInfo* const replica = found.ReplicaOf(name);
     if (Status runs = CheckHasStarted(found, replica, group); !runs.ok()) return runs;
     if (member == nullptr) {
-      if (replica != nullptr) plan.push_back({name, host});
+      if (replica == nullptr) continue;
+      // A new read replica is not listed between the removal of the lost one and its own addition.
+      const bool rejoins = replica->replaces == host && IsUnsettled(*replica);
+      plan.push_back({name, host, rejoins ? host : ""});
     } else if (replica == nullptr || replica->node != member->node || IsBroken(*replica) ||
                !replica->members || IsUnsettled(*replica) || member->role == MemberRole::kLearner ||
                !HaveSameAddresses(*member, found.self) ||

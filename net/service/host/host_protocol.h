@@ -30,6 +30,7 @@ struct FoundReplica {
 };
 
 // Makes a joiner's directory, unless it has the group. The host does the rest by itself.
+// That includes removing a lost read replica of its own, which hosts of release 0.6 refuse.
 struct JoinReplica {
   std::string servers{};
   std::string replaces{};

@@ -101,7 +101,7 @@ void Launcher::Note(const std::string& group, const ServerVerdict& verdict) cons
   if (std::filesystem::symlink_status(path, error).type() == std::filesystem::file_type::not_found)
     return host_.groups.Forget(group);
   const Setup setup = ReadSetup(path).value_or(Setup{});
-  const auto replaced = std::ranges::find(setup.others, setup.self.replaces, &MemberInfo::node);
+  const auto replaced = std::ranges::find(setup.others, PredecessorOf(setup), &MemberInfo::node);
   host_.groups.Note({.group = group,
                      .node = setup.self.node,
                      .verdict = verdict,

@@ -120,7 +120,7 @@ Status SupervisedGroup::Obey(const JoinReplica& order) {
                           .replaces = order.replaces,
                           .is_read_replica = order.is_read_replica};
     const Result<Setup> setup =
-        PrepareToJoinWith(taken, launcher_.Complete(taken, joining), machine);
+        PrepareToJoinWith(taken, launcher_.Complete(taken, joining), machine, Namesake::kIsLost);
     return setup ? Status::Ok() : setup.error();
   });
 }
@@ -182,6 +182,7 @@ Status SupervisedGroup::Launch(const Preparation& prepare) try {
   start_time_ = net::Now() - started_;
   if (!started) return started.error();
   self_ = setup->self;
+  lost_read_replica_ = self_.role == MemberRole::kReadReplica ? PredecessorOf(*setup) : NodeId{};
   paxos::detail::MutexLock lock(mutex_);
   service_ = *std::move(started);
   lock.unlock();
@@ -272,7 +273,28 @@ Status SupervisedGroup::Obey(const Readdress& order) {
 void SupervisedGroup::AskToBeAdded() {
   const std::optional<ReplicaInfo> own = host().groups.Describe(name_);
   if (own && own->members && MemberWithId(*own->members, self_.node) != nullptr) return;
+  if (lost_read_replica_ != NodeId{})
+    return service()->AskForMembers(Then(&SupervisedGroup::RemoveLostReadReplica));
   service()->ChangeMembers(AddMember{self_}, Then(&SupervisedGroup::OnAdded));
+}
+
+// No entry swaps two read replicas. Between the removal and the addition, only this directory says
+// that the group is to have one here, so no command that can be interrupted takes these steps.
+void SupervisedGroup::RemoveLostReadReplica(const Result<MembersStatus>& members) {
+  if (!members) return Later(kRestartPauseMin, &SupervisedGroup::AskToBeAdded);
+  const MemberInfo* const lost = MemberWithId(*members, lost_read_replica_);
+  if (lost != nullptr && lost->role == MemberRole::kReadReplica) {
+    return service()->ChangeMembers(RemoveMember{lost->node},
+                                    Then(&SupervisedGroup::OnLostReadReplicaRemoved));
+  }
+  lost_read_replica_ = {};
+  AskToBeAdded();
+}
+
+void SupervisedGroup::OnLostReadReplicaRemoved(const Result<std::string>& outcome) {
+  if (!outcome && std::exchange(refusal_, outcome.error().message()) != outcome.error().message())
+    Say(Severity::kWarning, "its lost read replica is not removed yet: " + refusal_);
+  Later(outcome ? Duration{} : kRestartPauseMin, &SupervisedGroup::AskToBeAdded);
 }
 
 void SupervisedGroup::OnAdded(const Result<std::string>& outcome) {

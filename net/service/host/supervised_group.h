@@ -73,6 +73,8 @@ class SupervisedGroup {
   template <class Argument>
   std::function<void(const Argument&)> Then(void (SupervisedGroup::*step)(const Argument&));
   void AskToBeAdded();
+  void RemoveLostReadReplica(const Result<MembersStatus>& members);
+  void OnLostReadReplicaRemoved(const Result<std::string>& outcome);
   void OnAdded(const Result<std::string>& outcome);
   void OnMembersAfterRefusal(const Result<MembersStatus>& members);
   void OnEnd(const Status& why);
@@ -94,6 +96,7 @@ class SupervisedGroup {
   NodeId founded_{};                // the founder that this process has made
   std::uint64_t life_ = 0;          // grows when what was planned no longer applies
   MemberInfo self_;
+  NodeId lost_read_replica_{};  // whose place this one takes, while the group may still list it
   Instant started_{};
   Duration start_time_{};          // that the last start took
   Duration earlier_start_time_{};  // of the start before, unless it has run steadily since

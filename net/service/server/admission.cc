@@ -60,7 +60,8 @@ Status CheckTakesReadReplicas(const MembersStatus& members) {
 }
 
 Result<Setup> SetupOfJoiner(const ServiceOptions& options, const Joining& joining,
-                            const MemberInfo& self, std::uint32_t level) {
+                            const MemberInfo& self, std::uint32_t level,
+                            detail::Namesake namesake) {
   const auto report = FetchMembers(
       {.servers = joining.servers, .tls = options.tls, .cluster = joining.cluster}, {});
   if (!report) return report.error().Annotate("asking the cluster for its members");
@@ -89,7 +90,9 @@ Result<Setup> SetupOfJoiner(const ServiceOptions& options, const Joining& joinin
       return Status(ErrorCode::kInvalidArgument,
                     TitleOf(other) + " is a read replica: Remove it, and Join without `replaces`");
     }
-    if (other.node == setup.self.replaces) {
+    const bool is_lost = namesake == detail::Namesake::kIsLost && joining.is_read_replica &&
+                         other.role == MemberRole::kReadReplica && other.name == self.name;
+    if (other.node == setup.self.replaces || is_lost) {
       setup.self.priority = other.priority;
     } else if (Status apart = CheckApart(self, other); !apart.ok()) {
       return apart;
@@ -109,7 +112,8 @@ bool IsSetupFor(const Setup& setup, const Joining& joining, const MemberInfo& se
 }
 
 Result<Setup> PrepareJoiner(const ServiceOptions& options, const Joining& joining,
-                            std::uint32_t level, const detail::Outline* inherited = nullptr) {
+                            std::uint32_t level, detail::Namesake namesake,
+                            const detail::Outline* inherited = nullptr) {
   const Result<MemberInfo> self = ParseServer(joining.self);
   if (!self) return self.error();
   if (joining.is_read_replica && !joining.replaces.empty())
@@ -131,7 +135,7 @@ Result<Setup> PrepareJoiner(const ServiceOptions& options, const Joining& joinin
   if (!options.hosted && self->name != joining.replaces) {
     if (Status named = detail::CheckNewName(self->name); !named.ok()) return named;
   }
-  setup = SetupOfJoiner(options, joining, *self, level);
+  setup = SetupOfJoiner(options, joining, *self, level, namesake);
   if (!setup) return setup;
   if (const auto tls = LoadTlsOf(options, *setup); !tls) return tls.error();
   const Status made =
@@ -148,14 +152,20 @@ Status detail::CheckGiven(const ServiceOptions& options) {
   return {ErrorCode::kInvalidArgument, "ServiceOptions::directory must name the data directory"};
 }
 
+NodeId detail::PredecessorOf(const Setup& setup) {
+  if (setup.self.role != MemberRole::kReadReplica) return setup.self.replaces;
+  const auto lost = std::ranges::find(setup.others, setup.self.name, &MemberInfo::name);
+  return lost != setup.others.end() ? lost->node : NodeId{};
+}
+
 // A Join that is repeated has been checked, and the cluster may need this server to answer.
 Result<Setup> detail::PrepareToJoinWith(const ServiceOptions& options, const Joining& joining,
-                                        ServiceMachine& machine) {
+                                        ServiceMachine& machine, Namesake namesake) {
   const std::uint32_t level = LevelOf(options, machine);
   const std::uint32_t own = FirstStateOf(machine);
   const bool can_compare = own != 0 || machine.CanRead(1, {}).has_value();
   if (!can_compare || ReadSetupEvenIfNearlyMade(options.directory))
-    return PrepareJoiner(options, joining, level);
+    return PrepareJoiner(options, joining, level, namesake);
   const ClientOptions asking{
       .servers = joining.servers, .tls = options.tls, .cluster = joining.cluster};
   const auto outline = FetchOutline(asking, own);
@@ -165,7 +175,7 @@ Result<Setup> detail::PrepareToJoinWith(const ServiceOptions& options, const Joi
   if (!shapes->empty()) {
     if (Status fits = machine.CheckShapes(*shapes); !fits.ok()) return fits;  // [U3]
   }
-  return PrepareJoiner(options, joining, level, &*outline);
+  return PrepareJoiner(options, joining, level, namesake, &*outline);
 }
 
 Result<Setup> detail::PrepareToFound(const ServiceOptions& options, const Founding& founding,
@@ -205,7 +215,7 @@ Status Found(const ServiceOptions& options, const Founding& founding) {
 }
 
 Result<Setup> PrepareToJoin(const ServiceOptions& options, const Joining& joining) {
-  return PrepareJoiner(options, joining, UINT32_MAX);
+  return PrepareJoiner(options, joining, UINT32_MAX, detail::Namesake::kIsRefused);
 }
 
 }  // namespace paxos::service

@@ -15,10 +15,17 @@ Result<Setup> PrepareToJoin(const ServiceOptions& options, const Joining& joinin
 
 namespace detail {
 Status CheckGiven(const ServiceOptions& options);
+// Whether a read replica may join while another read replica has its name.
+enum class Namesake : std::uint8_t {
+  kIsRefused,
+  kIsLost,  // the caller removes it, before the new one asks to be added
+};
+// The member whose place a joiner takes: a voter, or a read replica's lost namesake. 0: none.
+NodeId PredecessorOf(const Setup& setup);
 // PrepareToJoin, and the new directory inherits a member's history [U2]. kForeign: the cluster has
 // begun with another database than `machine` would.
 Result<Setup> PrepareToJoinWith(const ServiceOptions& options, const Joining& joining,
-                                ServiceMachine& machine);
+                                ServiceMachine& machine, Namesake namesake = Namesake::kIsRefused);
 // The checks before a founder's directory is made.
 Result<Setup> PrepareToFound(const ServiceOptions& options, const Founding& founding,
                              const Origin& origin = {});

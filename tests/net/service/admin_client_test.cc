@@ -127,6 +127,32 @@ TEST_F(AdminClientTest, M2_AReadReplicaStaysOne) {
   EXPECT_EQ(MembersOf("one"), "ac?");
 }
 
+// The order is the first step of a repair that changes anything.
+TEST_F(AdminClientTest, M2_AHostFinishesTheRepairOfItsReadReplicaWithoutTheCommand) {
+  Create({"one"}, "a");
+  HostOf('b');
+  ASSERT_TRUE(Admin()->Move({.group = "one", .to = "b", .adds_read_replica = true}));
+  LoseDisk('b');
+  ASSERT_EQ(MessageOf(Tell('b', {"one", detail::JoinReplica{ClientAddress('a'), "", true}})),
+            "no error");
+  StopHost('b');
+  ASSERT_TRUE(Becomes('b', "one", ServerState::kServing)) << lines_.text();
+  EXPECT_EQ(MessageOf(Admin()->Repair("b")), "no error");
+  EXPECT_EQ(MembersOf("one"), "ab?");
+}
+
+TEST_F(AdminClientTest, M2_ARepairThatFailsKeepsTheReadReplicaForTheNextRun) {
+  Create({"one"}, "a");
+  HostOf('b');
+  ASSERT_TRUE(Admin()->Move({.group = "one", .to = "b", .adds_read_replica = true}));
+  LoseDisk('b');
+  factory_throws_ = true;
+  EXPECT_TRUE(Says(MessageOf(Admin()->Repair("b")), "out of tallies"));
+  factory_throws_ = false;
+  EXPECT_EQ(*Admin()->Repair("b"), (Moves{{"one", "b", "b"}}));
+  EXPECT_EQ(MembersOf("one"), "ab?");
+}
+
 TEST_F(AdminClientTest, ListsAllGroupsOfAHostWithoutAFactory) {
   host_options_.make_machine = nullptr;
   for (std::size_t i = 0; i < 3 * detail::kReplicasPerPage; ++i)

@@ -57,6 +57,15 @@ class PlansTest : public testing::Test {
   std::map<std::string, std::string> groups_;
 };
 
+TEST_F(PlansTest, ARepairWaitsForAReadReplicaWhoseLostNamesakeIsRemovedAlready) {
+  groups_["0"] = "a";
+  std::vector<HostInfo> hosts = Hosts();
+  hosts[1].replicas.push_back({"0", NodeId{7}, {.state = ServerState::kWaiting}});
+  EXPECT_EQ(*detail::PlanRepair(detail::SurveyOf(hosts), "b"), (Moves{{"0", "b", ""}}));
+  hosts[1].replicas[0].replaces = "b";
+  EXPECT_EQ(*detail::PlanRepair(detail::SurveyOf(hosts), "b"), (Moves{{"0", "b", "b"}}));
+}
+
 TEST_F(PlansTest, BalancesAndDrainsWithTheFewestMovesWhereverItIsInterrupted) {
   for (std::size_t count = 5; count <= 50; count += 5) {
     for (std::size_t i = 0; i < count; ++i) groups_[std::to_string(i)] = "abc";
