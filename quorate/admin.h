@@ -263,6 +263,10 @@ class AdminClient {
     kMajority,  // it may have served, and is given up
   };
   Result<Names> Abandon(const std::string& group, Loss loss = Loss::kFounder);
+  // Makes the hosts of several fleets one for good. A name that one has retired is then retired in
+  // all. Until then, the calls that found, end, move or retire fail with kConflict if they find
+  // hosts of two fleets. Only Delete of one instance works, and tells only that instance's fleet.
+  Result<std::string> MergeFleets();
   // A read replica stays one. A voter keeps its priority as leader.
   Result<Moves> Move(const ReplicaMove& move);
   // Moves all replicas of a host, dead or alive, to those of `to` that have the fewest. With one

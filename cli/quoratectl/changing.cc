@@ -17,7 +17,7 @@ constexpr CommandHelp kCreateHelp = {
     .text =
         R"(Founds each group on the hosts that have the fewest replicas, and waits until it serves. A group
 that exists stays where it is, and one that is lost is refused: restore it, or delete it first.
-Give the addresses of all hosts, which are one fleet from then on.)",
+Give the addresses of all hosts. Those that were empty belong to the fleet from then on.)",
     .examples = R"(quoratectl create shard-{0..99}
 quoratectl create meta --on a,b,c,d,e --replicas 5)",
     .exit_codes = kChangeCodes,
@@ -62,6 +62,18 @@ quoratectl retire user shop)",
     .exit_codes =
         R"(0 done; 1 refused; 69 no server answers; 75 done, but some host has yet to be told; 76 a host's
 program is too old; 77 no permission; 78 wrong or unknown name)",
+};
+
+constexpr CommandHelp kMergeHelp = {
+    .name = "merge",
+    .summary = "Make the hosts of several fleets one fleet",
+    .usage = "",
+    .text =
+        R"(Other commands refuse to found, end, move or retire anything if the endpoints have hosts of two
+fleets. If those are meant to work together, this merges their registers. It cannot be undone. The
+names of their groups and hosts must differ, and a name that one has retired is retired in all.)",
+    .examples = R"(quoratectl merge --endpoints 10.0.0.1:7201,10.0.1.1:7201)",
+    .exit_codes = kChangeCodes,
 };
 
 constexpr CommandHelp kHandoverHelp = {
@@ -312,6 +324,9 @@ void AddHostCommands(AdminCommands& commands, Words& words) {
       })
       .Add("--even-if-lost", "Groups to erase although no majority of theirs answers",
            NamesInto(words.groups));
+
+  AddCommand(commands, kMergeHelp,
+             [&](AdminClient& admin) { return PrintSentence(words, admin.MergeFleets()); });
 
   const auto kind = std::make_shared<std::string>();
   const auto unknown = std::make_shared<AdminClient::IfUnknown>(AdminClient::IfUnknown::kRefuse);

@@ -269,9 +269,49 @@ void ShowMembers(const Words& words, const Survey& survey) {
   Print(words, GroupsToJson(survey), Table(rows));
 }
 
+// Empty if every group has a leader.
+std::string WhereLeadersLack(const Survey& survey) {
+  const auto lacks_leader = [](const auto& each) { return each.second.leader.empty(); };
+  const auto first = std::ranges::find_if(survey.groups, lacks_leader);
+  if (first == survey.groups.end()) return "";
+  if (survey.groups.size() == 1) return "there is no leader";
+  return "there is no leader in " +
+         std::to_string(std::ranges::count_if(survey.groups, lacks_leader)) + " of " +
+         Counted(survey.groups.size(), "group") + ", such as " + first->first;
+}
+
+// Until a majority is back, no member can be repaired, drained or replaced.
+Status CheckHasMajority(const Survey& survey, const std::string& name, const GroupInfo& group) {
+  std::size_t running = 0;
+  for (const MemberStatus& each : group.members.members) {
+    const ReplicaInfo* const replica = survey.FindReplica(name, each.member.node);
+    if (each.member.role == MemberRole::kVoter && replica != nullptr &&
+        replica->verdict.state != ServerState::kFailed)
+      ++running;
+  }
+  if (!group.leader.empty() || 2 * running > group.voters ||
+      !service::detail::IsFounded(group.members))
+    return Status::Ok();
+  const bool is_on_hosts = std::ranges::any_of(survey.hosts, [&](const HostInfo& host) {
+    return host.has_factory && host.ReplicaOf(name) != nullptr;
+  });
+  return {ErrorCode::kUnavailable,
+          "no majority" + (name.empty() ? "" : " of " + name) + " runs, only " +
+              std::to_string(running) + " of " + Counted(group.voters, "voter") +
+              ". Start the others. If their disks are lost for good, " +
+              (is_on_hosts ? "`quoratectl restore` takes the newest backup or replica that is left"
+                           : "stop the rest, and let your program Salvage the directories and "
+                             "backups that are left, and Restore the result")};
+}
+
 int ExitCodeOfSurvey(const Words& words, const Survey& survey) {
+  if (const Status one = service::detail::CheckIsOneFleet(survey); !one.ok()) Say(one.message());
   if (const Status same = service::detail::CheckMatchesRegister(survey); !same.ok())
     return FailWith(same);
+  Status majorities;
+  for (const auto& [name, group] : survey.groups)
+    if (majorities.ok()) majorities = CheckHasMajority(survey, name, group);
+  if (!majorities.ok()) return FailWith(majorities.Annotate(WhereLeadersLack(survey)));
   for (const auto& [name, group] : survey.groups) {
     for (const HostInfo& host : survey.hosts) {
       if (!host.is_gone || service::detail::MemberNamed(group.members, host.self.name) == nullptr)
@@ -284,14 +324,8 @@ int ExitCodeOfSurvey(const Words& words, const Survey& survey) {
       return FailWith({ErrorCode::kUnavailable,
                        "not all voters are ready" + (name.empty() ? "" : " in " + name)});
   }
-  const auto lacks_leader = [](const auto& each) { return each.second.leader.empty(); };
-  const auto first = std::ranges::find_if(survey.groups, lacks_leader);
-  if (first == survey.groups.end()) return 0;
-  if (survey.groups.size() == 1) return FailWith({ErrorCode::kUnavailable, "there is no leader"});
-  return FailWith({ErrorCode::kUnavailable,
-                   "there is no leader in " +
-                       std::to_string(std::ranges::count_if(survey.groups, lacks_leader)) + " of " +
-                       Counted(survey.groups.size(), "group") + ", such as " + first->first});
+  const std::string lack = WhereLeadersLack(survey);
+  return lack.empty() ? 0 : FailWith({ErrorCode::kUnavailable, lack});
 }
 
 }  // namespace

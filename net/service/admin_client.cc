@@ -37,6 +37,7 @@ struct PlannedRound {
 Result<PlannedRound> PlanRound(const Surveyor& surveyor, const Planner& planner) {
   Result<AdminClient::Moves> plan = AdminClient::Moves{};
   Result<Survey> survey = surveyor.TakeUntil([&](const Survey& found) {
+    if (Status one = detail::CheckIsOneFleet(found); !one.ok()) return one;
     plan = planner(found);
     return plan ? Status::Ok() : plan.error();
   });
@@ -215,6 +216,18 @@ Result<std::string> AdminClient::RetireUser(const std::string& user, IfUnknown i
   return detail::RetireUser(*surveyor_, user, if_unknown);
 }
 
+Result<std::string> AdminClient::MergeFleets() {
+  const Result<Survey> survey = surveyor_->TakeUntil([](const Survey& found) {
+    if (Status can = detail::CheckCanMergeFleets(found); !can.ok()) return can;
+    return detail::CheckAllAnswer(found, ". Start it, or drain it and leave its address out");
+  });
+  if (!survey) return survey.error();
+  if (std::ranges::none_of(survey->hosts, detail::KeepsRegister))
+    return Status(ErrorCode::kInvalidArgument, "only hosts belong to a fleet");
+  if (Status told = surveyor_->Publish(*survey, {}); !told.ok()) return told;
+  return std::string("these hosts are one fleet");
+}
+
 Result<AdminClient::Moves> AdminClient::Move(const ReplicaMove& move) {
   const Result<PlannedRound> plan =
       PlanRound(*surveyor_, [&](const Survey& survey) { return detail::PlanMove(survey, move); });
@@ -228,6 +241,7 @@ Result<AdminClient::Moves> AdminClient::Move(const ReplicaMove& move) {
 Result<AdminClient::Moves> AdminClient::Drain(const std::string& host, const Names& to) {
   detail::Claims claims(*surveyor_, detail::Claims::Purpose::kDraining);
   const Result<Survey> first = surveyor_->TakeUntil([&](const Survey& survey) {
+    if (Status one = detail::CheckIsOneFleet(survey); !one.ok()) return one;
     if (Status known = detail::CheckKnown(survey, host); !known.ok()) return known;
     const HostInfo* const source = survey.FindHost(host);
     return source != nullptr && claims.Lacks(*source) ? claims.Take(*source) : Status::Ok();

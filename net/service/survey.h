@@ -107,6 +107,14 @@ struct Mismatch {
 // "lost", "twins", "left over"
 std::string ShortText(Mismatch::Kind kind);
 
+namespace detail {
+// Hosts whose registers and replicas have instance ids in common, directly or through each other.
+struct Fleet {
+  std::vector<std::string> addresses{};  // at which they were asked
+  Register known{};
+};
+}  // namespace detail
+
 struct Survey {
   std::vector<HostInfo> hosts{};  // sorted by name
   // The cluster of lone services has the empty name, unless the caller has named it.
@@ -115,6 +123,8 @@ struct Survey {
   std::map<std::string, Mismatch> mismatches{};
   // Internal: the hosts' registers, and what the replicas add.
   detail::Register known{};
+  // Internal: empty unless the hosts belong to several fleets. Empty hosts belong to none.
+  std::vector<detail::Fleet> fleets{};
 
   // One that answers, if there are several of this name. Null if there is none.
   [[nodiscard]] const HostInfo* FindHost(const std::string& name) const;

@@ -69,6 +69,19 @@ Status PlanDeletion(const Surveyor& surveyor, const Survey& survey, const std::s
   return Status::Ok();
 }
 
+// Another fleet that heard of the ending would have an instance id in common with this one.
+Result<Survey> OnlyFleetOf(Survey survey, const Register& ended) {
+  if (survey.fleets.empty()) return survey;
+  const auto fleet = std::ranges::find_if(
+      survey.fleets, [&](const Fleet& each) { return each.known.IsOfSameFleet(ended); });
+  if (fleet == survey.fleets.end()) return CheckIsOneFleet(survey);
+  std::erase_if(survey.hosts, [&](const HostInfo& host) {
+    return !std::ranges::contains(fleet->addresses, host.address);
+  });
+  survey.known = fleet->known;
+  return survey;
+}
+
 // A founding may have drawn its id meanwhile. Any other instance is not this command's to end.
 Register EndingsOfNewIds(const Survey& survey, const Register& ended) {
   Register news;
@@ -87,6 +100,7 @@ Register EndingsOfNewIds(const Survey& survey, const Register& ended) {
 Status CheckIsBeyondHope(const Surveyor& surveyor, const Survey& survey, const std::string& group,
                          AdminClient::Loss loss) {
   if (Status single = CheckHasNoTwins(survey); !single.ok()) return single;
+  if (Status one = CheckIsOneFleet(survey); !one.ok()) return one;
   if (loss == AdminClient::Loss::kFounder) {
     if (survey.groups.contains(group)) return CheckHasNeverServed(survey, group);
     if (!survey.known.Expects(group)) return Status::Ok();
@@ -98,7 +112,8 @@ Status CheckIsBeyondHope(const Surveyor& surveyor, const Survey& survey, const s
   return Status::Ok();
 }
 
-Status CheckNamesAllGroups(const Survey& survey) {
+Status CheckMayRetire(const Survey& survey) {
+  if (Status one = CheckIsOneFleet(survey); !one.ok()) return one;
   for (const HostInfo& host : survey.hosts) {
     if (host.hidden > 0)
       return {ErrorCode::kNotPermitted, "retiring takes a certificate that names all groups"};
@@ -197,11 +212,14 @@ Result<GroupNames> DeleteGroups(const Surveyor& surveyor, const GroupNames& grou
       if (Status planned = PlanDeletion(surveyor, found, group, instance, ending); !planned.ok())
         return planned;
     }
-    return instance.empty() ? CheckHasNoTwins(found) : Status::Ok();
+    if (!instance.empty()) return Status::Ok();
+    const Status single = CheckHasNoTwins(found);
+    return single.ok() ? CheckIsOneFleet(found) : single;
   });
   if (!survey) return survey.error();
   Register news = ending.news;
   do {
+    if (survey = OnlyFleetOf(*std::move(survey), ending.news); !survey) return survey.error();
     if (Status told = surveyor.Publish(*survey, news); !told.ok()) return told;
     if (survey = AwaitSetAside(surveyor, groups); !survey) return survey.error();
     news = EndingsOfNewIds(*survey, news);
@@ -263,7 +281,7 @@ Result<std::string> RetireHost(const Surveyor& surveyor, const std::string& host
     return Status::Ok();
   });
   if (!survey) return survey.error();
-  if (Status may = CheckNamesAllGroups(*survey); !may.ok()) return may;
+  if (Status may = CheckMayRetire(*survey); !may.ok()) return may;
   if (if_unknown == AdminClient::IfUnknown::kRefuse && !CheckKnown(*survey, host).ok()) {
     if (Status seen = CheckIsSeen(surveyor, *survey, {.name = host, .is_host = true}); !seen.ok())
       return seen;
@@ -282,8 +300,12 @@ Result<std::string> RetireUser(const Surveyor& surveyor, const std::string& user
                   "nobody else could administer the hosts: replace the authority instead");
   if (!surveyor.has_tls())
     return Status(ErrorCode::kConflict, "without TLS the hosts know no users");
-  const Result<Survey> survey = surveyor.TakeUntil(CheckNamesAllGroups);
+  const Result<Survey> survey = surveyor.TakeUntil(CheckMayRetire);
   if (!survey) return survey.error();
+  if (std::ranges::all_of(survey->hosts, &HostInfo::is_lone))
+    return Status(ErrorCode::kForeign,
+                  "a standalone server keeps no register. Add the name to the file retired-users "
+                  "in the authority's folder, and copy that file into each server's tls folder");
   if (if_unknown == AdminClient::IfUnknown::kRefuse &&
       !survey->known.retired_users().contains(user)) {
     if (Status seen = CheckIsSeen(surveyor, *survey, {.name = user}); !seen.ok()) return seen;

@@ -1,5 +1,6 @@
 #include "net/service/fleet/founding.h"
 
+#include "net/service/fleet/mismatches.h"
 #include "net/service/fleet/tasks.h"
 #include "net/service/names.h"
 
@@ -37,7 +38,7 @@ Result<AdminClient::Names> CreateGroups(const Surveyor& surveyor, const AdminCli
     for (const std::string& group : groups)
       if (Status named = surveyor.CheckIsNamed(group); !named.ok()) return named;
     plan = PlanCreation(found, groups, placement);
-    return plan ? Status::Ok() : plan.error();
+    return plan ? CheckIsOneFleet(found, groups) : plan.error();
   });
   if (!survey) return survey.error();
   surveyor.Share(*survey);
@@ -48,7 +49,8 @@ Result<AdminClient::Names> CreateGroups(const Surveyor& surveyor, const AdminCli
     tasks.push_back({created.emplace_back(group.name),
                      [&] { return FoundOnHosts(surveyor, *survey, claims, group); }, "a founder"});
   if (Status made = RunTasks(tasks, surveyor.log()); !made.ok()) return made;
-  claims.Release();
+  // Until the first groups are shared, the next command could take their hosts for several fleets.
+  if (!survey->known.groups().empty()) claims.Release();
   const Result<Survey> after = AwaitFounding(surveyor, *plan);
   if (!after) return after.error();
   return created;

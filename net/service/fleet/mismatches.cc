@@ -127,6 +127,41 @@ Status CheckHasNoTwins(const Survey& survey) {
   return Status::Ok();
 }
 
+Status CheckIsOneFleet(const Survey& survey, const std::vector<std::string>& founded) {
+  const std::set names(founded.begin(), founded.end());
+  const auto is_being_founded = [&](const Fleet& fleet) {
+    return fleet.known.OnlyRetired() == survey.fleets.front().known.OnlyRetired() &&
+           std::ranges::all_of(fleet.known.groups(),
+                               [&](const auto& each) { return names.contains(each.first); });
+  };
+  if (std::ranges::all_of(survey.fleets, is_being_founded)) return Status::Ok();
+  std::string text = "these hosts belong to " + std::to_string(survey.fleets.size()) +
+                     " fleets, which have never shared a group";
+  for (const Fleet& fleet : survey.fleets)
+    text += (&fleet == &survey.fleets.front() ? ": one at " : "; one at ") +
+            ListOfNames(fleet.addresses);
+  return {ErrorCode::kConflict,
+          text + ". List only the hosts of one, or make them one for good with `quoratectl merge`"};
+}
+
+Status CheckCanMergeFleets(const Survey& survey) {
+  if (Status single = CheckHasNoTwins(survey); !single.ok()) return single;
+  for (const Fleet& fleet : survey.fleets) {
+    for (const HostInfo& host : survey.hosts) {
+      const std::string& name = host.self.name;
+      if (!std::ranges::contains(fleet.addresses, host.address) ||
+          fleet.known.retired_hosts().contains(name))
+        continue;
+      if (host.is_retired)
+        return {ErrorCode::kConflict,
+                "another fleet has retired the name of host " + name + ": replace that host first"};
+      if (survey.FindHost(name) != &host)
+        return {ErrorCode::kConflict, "two hosts have the name " + name + ": replace one first"};
+    }
+  }
+  return Status::Ok();
+}
+
 std::string ListOfNames(const std::vector<std::string>& names) {
   std::string list;
   for (const std::string& name : names) list += (list.empty() ? "" : ", ") + name;

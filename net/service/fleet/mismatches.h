@@ -25,6 +25,11 @@ void CompareWithRegister(Survey& survey);
 Status CheckMatchesRegister(const Survey& survey, const std::string& only = {});
 // kConflict. Twins may be of two installations, which a command must not join by the way.
 Status CheckHasNoTwins(const Survey& survey);
+// kConflict. Hosts that were empty are apart until the command that founds their first groups has
+// ended. So they pass if `founded` names all their groups, as when that command is run again.
+Status CheckIsOneFleet(const Survey& survey, const std::vector<std::string>& founded = {});
+// kConflict: a name would stand for two groups or hosts, or would retire a host that is in use.
+Status CheckCanMergeFleets(const Survey& survey);
 
 // "a, b, c"
 std::string ListOfNames(const std::vector<std::string>& names);

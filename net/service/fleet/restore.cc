@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <mutex>
+#include <ranges>
 #include <set>
 
 #include "net/service/fleet/backup_list.h"
@@ -132,6 +133,8 @@ class Restorer {
   Status Plan() {
     const Result<Survey> found = claims_.SurveyUntil([this](const Survey& ours) {
       if (Status single = CheckHasNoTwins(ours); !single.ok()) return single;
+      const auto names = std::ranges::to<AdminClient::Names>(std::views::keys(backups_));
+      if (Status one = CheckIsOneFleet(ours, names); !one.ok()) return one;
       Result<Survey> whole = ours.known.Includes(known_) ? ours : surveyor_.Take(known_);
       if (!whole) return whole.error();
       if (Status alone = CheckNoOtherFleetAnswers(ours, *whole); !alone.ok()) return alone;

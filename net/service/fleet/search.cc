@@ -1,10 +1,52 @@
 #include "net/service/fleet/search.h"
 
 #include <algorithm>
+#include <list>
 
 #include "net/service/fleet/mismatches.h"
 
 namespace paxos::service::detail {
+namespace {
+
+std::set<InstanceId> InstanceIdsOf(const HostAnswer& answer) {
+  std::set<InstanceId> ids = answer.told ? answer.told->ids : std::set<InstanceId>{};
+  for (const ReplicaInfo& replica : answer.host.replicas)
+    if (replica.instance.id != InstanceId{}) ids.insert(replica.instance.id);
+  return ids;
+}
+
+bool HaveAnIdInCommon(const std::set<InstanceId>& one, const std::set<InstanceId>& other) {
+  return std::ranges::any_of(one, [&](InstanceId id) { return other.contains(id); });
+}
+
+Fleet FleetOf(const std::vector<const HostAnswer*>& answers) {
+  Fleet fleet;
+  for (const HostAnswer* answer : answers) {
+    fleet.addresses.push_back(answer->host.address);
+    if (answer->told) fleet.known.Merge(answer->told->known);
+    for (const ReplicaInfo& replica : answer->host.replicas) NoteReplica(fleet.known, replica);
+  }
+  std::ranges::sort(fleet.addresses);
+  return fleet;
+}
+
+// Such a register can do no harm to the fleet that takes it over.
+bool HasOnlyEndedGroups(const Fleet& fleet) {
+  return fleet.known.OnlyRetired() == Register{} &&
+         std::ranges::none_of(fleet.known.groups(),
+                              [&](const auto& each) { return fleet.known.Expects(each.first); });
+}
+
+}  // namespace
+
+std::set<InstanceId> InstanceIdsIn(const Register& known) {
+  std::set<InstanceId> ids;
+  for (const auto& [name, instances] : known.groups()) {
+    for (const auto& [key, record] : instances)
+      if (key.id != InstanceId{}) ids.insert(key.id);
+  }
+  return ids;
+}
 
 Search::Search(const std::vector<std::string>& given, const std::string& cluster,
                const Register& also)
@@ -27,6 +69,14 @@ Search::Round Search::TakeRound() {
 
 void Search::OnAnswers(const Round& round, std::vector<HostAnswer> answers) {
   for (std::size_t i = 0; i < round.size(); ++i) {
+    const HostInfo& there = answers[i].host;
+    if (const MemberInfo& wanted = round[i].second.member; IsStranger(answers[i], wanted)) {
+      answers[i] = {{.address = there.address,
+                     .trouble = {ErrorCode::kUnavailable,
+                                 "host " + there.self.name + " of another fleet is at its address"},
+                     .self = wanted,
+                     .is_gone = there.self.client_address == there.address}};
+    }
     answers[i].host.is_apart = goes_by_register_;
     answers_[round[i].first] = std::move(answers[i]);
   }
@@ -41,6 +91,15 @@ void Search::OnAnswers(const Round& round, std::vector<HostAnswer> answers) {
   for (const auto& [name, group] : so_far.groups)
     if (group.leader.empty()) LookForHomes(name, so_far);
   for (const auto& [name, mismatch] : so_far.mismatches) LookForHomes(name, so_far);
+}
+
+// Nobody has listed it: a host of another fleet has taken over the address of a member.
+bool Search::IsStranger(const HostAnswer& answer, const MemberInfo& wanted) const {
+  if (wanted.name.empty() || answer.host.self.name == wanted.name) return false;
+  std::set<InstanceId> ours = InstanceIdsIn(also_);
+  for (const auto& [address, earlier] : answers_) ours.merge(InstanceIdsOf(earlier));
+  const std::set<InstanceId> theirs = InstanceIdsOf(answer);
+  return !ours.empty() && !theirs.empty() && !HaveAnIdInCommon(theirs, ours);
 }
 
 // The replicas that are found may not run, or may have been left behind.
@@ -96,6 +155,36 @@ Survey Search::Conclude() const {
   }
   for (const auto& [name, host] : displaced_) hosts.push_back(host);
   return SurveyOf(std::move(hosts), MergeRegisters());
+}
+
+std::vector<Fleet> Search::FindFleets() const {
+  struct Linked {
+    std::set<InstanceId> ids{};
+    std::vector<const HostAnswer*> answers{};
+  };
+  std::list<Linked> all;
+  for (const auto& [address, answer] : answers_) {
+    Linked linked{InstanceIdsOf(answer), {&answer}};
+    if (linked.ids.empty()) continue;
+    for (auto other = all.begin(); other != all.end();) {
+      if (!HaveAnIdInCommon(linked.ids, other->ids)) {
+        ++other;
+        continue;
+      }
+      linked.ids.merge(other->ids);
+      linked.answers.append_range(other->answers);
+      other = all.erase(other);
+    }
+    all.push_back(std::move(linked));
+  }
+  if (all.size() < 2) return {};
+  std::vector<Fleet> fleets;
+  for (const Linked& each : all) {
+    if (Fleet fleet = FleetOf(each.answers); !HasOnlyEndedGroups(fleet))
+      fleets.push_back(std::move(fleet));
+  }
+  if (fleets.size() < 2) fleets.clear();
+  return fleets;
 }
 
 // A retired host is not believed.

@@ -17,7 +17,10 @@ namespace paxos::service::detail {
 struct ToldRegister {
   Register known{};
   net::Certified holder{};
+  std::set<InstanceId> ids{};  // also of the groups that are left out
 };
+// The instance ids that have been drawn.
+std::set<InstanceId> InstanceIdsIn(const Register& known);
 
 struct HostAnswer {
   HostInfo host{};
@@ -39,8 +42,11 @@ class Search {
   Round TakeRound();
   void OnAnswers(const Round& round, std::vector<HostAnswer> answers);
   [[nodiscard]] Survey Conclude() const;
+  // For Survey::fleets.
+  [[nodiscard]] std::vector<Fleet> FindFleets() const;
 
  private:
+  [[nodiscard]] bool IsStranger(const HostAnswer& answer, const MemberInfo& wanted) const;
   [[nodiscard]] Register MergeRegisters() const;
   void LookForHomes(const std::string& group, const Survey& so_far);
   void LookFor(const MemberInfo& member, const std::string& group, const Survey& so_far);

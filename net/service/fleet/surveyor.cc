@@ -91,6 +91,7 @@ Result<Survey> Surveyor::Take(const Register& also) const {
     const bool lacks_tls = some.code() == ErrorCode::kNotPermitted && options_.tls.empty();
     return lacks_tls ? some.Annotate("give the folder of user admin as the option tls") : some;
   }
+  survey.fleets = search.FindFleets();
   return survey;
 }
 
@@ -122,7 +123,7 @@ Result<std::shared_ptr<const ToldRegister>> Surveyor::RegisterOf(HostLink& link,
   const Result<Register> known = link.Exchange({}, {.wants_register = true});
   if (!known) return known.error().Annotate("its register");
   fetched->told = std::make_shared<const ToldRegister>(
-      ToldRegister{known->Within(link.holder()), link.holder()});
+      ToldRegister{known->Within(link.holder()), link.holder(), InstanceIdsIn(*known)});
   return fetched->told;
 }
 

@@ -34,8 +34,8 @@ class Surveyor {
 
   // Makes `news` durable on each host that keeps a register, and joins the hosts as Share does.
   Status Publish(const Survey& survey, Register news) const;
-  // Tells the hosts what the others know, which makes them one fleet. It does not if there are
-  // twins, since these may be two installations. Whom it misses hears it from the others.
+  // Tells the hosts what the others know, which makes them one fleet for good. So a command first
+  // calls CheckIsOneFleet. With twins it does nothing. Whom it misses hears it from the others.
   void Share(const Survey& survey) const;
 
   // `servers`: addresses for clients, with commas.

@@ -1,5 +1,7 @@
 // The table of permissions of a lone Service and of hosts: each kind of request, with each kind of
 // certificate. All call from loopback.
+#include <fstream>
+
 #include "net/peers/dial.h"
 #include "net/runtime.h"
 #include "net/service/names.h"
@@ -139,6 +141,36 @@ TEST_F(PermissionsTest, OfALoneService) {
   ExpectRights(OptionsOf('a').tls, Rights::kAdministrator);
   for (const char replaced_or_removed : {'b', 'c', 'd'})
     ExpectRights(OptionsOf(replaced_or_removed).tls, Rights::kNone, "has removed");
+}
+
+TEST_F(PermissionsTest, OfAUserWhomALoneServiceHasRetired) {
+  has_tls_ = true;
+  const auto issue = [this](Holder holder, const std::string& name) {
+    return IssueCertificate({folder_ / "ca", cluster_, holder, name, folder_ / (name + "-tls")});
+  };
+  ASSERT_EQ(issue(Holder::kFounder, "a"), Status::Ok());
+  for (const char* name : {"shop", "web", kAdminUser})
+    ASSERT_EQ(issue(Holder::kUser, name), Status::Ok());
+  Found("a");
+  const std::string user = folder_ / "shop-tls";
+  const auto connected = ClientOf('a', user);
+  ASSERT_TRUE(connected->Call("add").get());
+  const auto admin = *AdminClient::Make({ClientAddress('a'), folder_ / "admin-tls"});
+  EXPECT_TRUE(Says(MessageOf(admin->RetireUser("shop")), "retired-users"));
+
+  std::ofstream(folder_ / "ca/retired-users") << "old\r\nshop\r\n";
+  std::filesystem::copy(folder_ / "ca/retired-users", OptionsOf('a').tls);
+  EXPECT_TRUE(Eventually(
+      [&] { return bool(Says(MessageOf(connected->Ask("sum", kBrief).get()), "is retired")); }));
+  ExpectRights(user, Rights::kNone, "is retired");
+  ExpectRights(folder_ / "web-tls", Rights::kUser);
+  EXPECT_EQ(issue(Holder::kUser, "shop").code(), ErrorCode::kConflict);
+  ASSERT_EQ(issue(Holder::kJoiner, "b"), Status::Ok());
+  EXPECT_TRUE(Has("b-tls/retired-users"));
+
+  std::ofstream(OptionsOf('a').tls + "/retired-users", std::ios::app) << "web, app\n";
+  EXPECT_TRUE(lines_.Await("must have only the names of users"));
+  ExpectRights(user, Rights::kNone, "is retired");
 }
 
 TEST_F(PermissionsTest, OfHosts) {

@@ -251,6 +251,74 @@ TEST_F(RestoreTest, ACopyLeavesTheFleetOfItsBackupAlone) {
   EXPECT_EQ(CountAt("abcd", "one"), "3");
 }
 
+class TwoFleetsTest : public RestoreTest {
+ protected:
+  void SetUp() override {
+    for (const char host : {'a', 'b', 'c', 'd'}) HostOf(host);
+    ASSERT_EQ(MessageOf(AdminAt("ab")->Create({"one"}, {.replicas = 2})), "no error");
+    ASSERT_EQ(MessageOf(AdminAt("c")->Create({"two"}, {.replicas = 1})), "no error");
+  }
+  std::size_t NamesKnownAt(char host) {
+    return detail::HostLink(ClientAddress(host), nullptr, kPatience)
+        .Exchange({}, {.wants_register = true})
+        ->groups()
+        .size();
+  }
+};
+
+TEST_F(TwoFleetsTest, NoCommandMergesThemByTheWay) {
+  BackUp();
+  const auto admin = Admin();
+  for (const std::string& said :
+       {MessageOf(admin->Create({"three"})), MessageOf(admin->Create({"two"})),
+        MessageOf(admin->Restore({})), MessageOf(admin->Delete({"two"})),
+        MessageOf(admin->Abandon("three")), MessageOf(admin->Move({"one", "", "d"})),
+        MessageOf(admin->Drain("b")), MessageOf(admin->Balance()), MessageOf(admin->Repair("a")),
+        MessageOf(admin->RetireHost("d"))})
+    EXPECT_TRUE(Says(said, "belong to 2 fleets"));
+  EXPECT_EQ(NamesKnownAt('a'), 1U);
+  EXPECT_EQ(NamesKnownAt('c'), 1U);
+  EXPECT_EQ(NamesKnownAt('d'), 0U);
+}
+
+TEST_F(TwoFleetsTest, TheyAreMergedOnRequest) {
+  ASSERT_EQ(MessageOf(Admin()->MergeFleets()), "no error");
+  EXPECT_EQ(NamesKnownAt('a'), 2U);
+  EXPECT_EQ(MessageOf(Admin()->Move({"two", "", "a"})), "no error");
+}
+
+TEST_F(TwoFleetsTest, AMergeRetiresNoHostThatIsInUse) {
+  ASSERT_TRUE(AdminAt("c")->RetireHost("b", AdminClient::IfUnknown::kRetire));
+  EXPECT_TRUE(Says(MessageOf(Admin()->MergeFleets()), "has retired the name of host b"));
+}
+
+TEST_F(TwoFleetsTest, AnInterruptedFirstCreateCanBeRunAgain) {
+  EXPECT_EQ(MessageOf(Admin()->Create({"one", "two"})), "no error");
+  EXPECT_TRUE(Admin()->TakeSurvey()->fleets.empty());
+}
+
+TEST_F(TwoFleetsTest, OnlyItsOwnFleetHearsThatATwinIsDeleted) {
+  ASSERT_EQ(MessageOf(AdminAt("c")->Create({"one"}, {.replicas = 1})), "no error");
+  EXPECT_TRUE(Says(MessageOf(Admin()->MergeFleets()), "twins"));
+  const std::string twin = ShortText(AdminAt("c")->TakeSurvey()->groups.at("one").instance);
+  EXPECT_EQ(*Admin()->Delete({"one"}, twin), Names{"one"});
+  EXPECT_EQ(Admin()->TakeSurvey()->fleets.size(), 2U);
+  EXPECT_EQ(CountAt("ab", "one"), "1");
+}
+
+TEST_F(TwoFleetsTest, AHostOfTheOtherAtAMembersAddressIsLeftOut) {
+  StopHost('b');
+  HostOptions options = host_options_;
+  options.directory = DataOf('z');
+  options.self = "z" + Server('b').substr(1);
+  options.log = lines_.log();
+  hosts_['b'] = *Host::Open(options);
+  ASSERT_EQ(MessageOf(AdminAt("bc")->Move({"two", "", "z"})), "no error");
+  const Survey survey = *AdminAt("a")->TakeSurvey();
+  EXPECT_TRUE(survey.fleets.empty() && !survey.groups.contains("two"));
+  EXPECT_TRUE(Says(survey.FindHost("b")->trouble.message(), "z of another fleet"));
+}
+
 TEST_F(RestoreTest, AReplicaThatIsNewerThanTheBackupIsTaken) {
   UseTls();
   LeaveNewerReplica();
