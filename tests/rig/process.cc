@@ -142,7 +142,13 @@ paxos::Status Process::SetIdle(bool is_idle) const {
 }
 
 void Process::Signal(int signal) const {
-  if (is_running()) ::kill(pid_, signal);
+  if (!is_running()) return;
+  ::kill(pid_, signal);
+  if (signal != SIGSTOP) return;
+  siginfo_t info{};
+  const int options = WSTOPPED | WEXITED | WNOWAIT;
+  while (::waitid(P_PID, static_cast<id_t>(pid_), &info, options) < 0 && errno == EINTR) {
+  }
 }
 
 bool Process::HasEnded() const {

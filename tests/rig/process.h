@@ -44,6 +44,7 @@ class Process {
   Process(Process&& other) noexcept { *this = std::move(other); }
   Process& operator=(Process&& other) noexcept;
 
+  // After SIGSTOP it waits until all threads have stopped, which on a busy machine takes a while.
   void Signal(int signal) const;
   // SIGKILL, and waits for the end.
   void Kill();

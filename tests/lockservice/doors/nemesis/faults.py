@@ -2,7 +2,6 @@
 
 import contextlib
 import random
-import signal
 import time
 from collections.abc import Iterator
 from typing import NamedTuple
@@ -40,10 +39,9 @@ def stopped(_: Cluster, server: Server) -> Iterator[None]:
 
 @contextlib.contextmanager
 def paused(_: Cluster, server: Server) -> Iterator[None]:
-    assert server.process is not None
-    server.process.send_signal(signal.SIGSTOP)
+    server.pause()
     yield
-    server.process.send_signal(signal.SIGCONT)
+    server.resume()
 
 
 @contextlib.contextmanager
