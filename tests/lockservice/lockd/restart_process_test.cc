@@ -43,6 +43,7 @@ class SoleServerTest : public ClusterTest {
 TEST_F(SoleServerTest, N1_ADamagedLastGrantIsNotGivenToASecondClient) {
   namespace spoiling = paxos::storage::spoiling;
   const std::string note = "the-note-of-ann";
+  ASSERT_TRUE(Acquire("earlier", "10m"));  // or the damage may leave no chosen slot to salvage
   ASSERT_TRUE(Acquire("deploy", "10m", {"--note", note}));
   KillNode(0);
   for (const auto& [path, bytes] : spoiling::FilesIn(node_dir(0)))
