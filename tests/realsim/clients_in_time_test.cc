@@ -2,6 +2,7 @@
 #include <thread>
 
 #include "lockservice/client/members_io.h"
+#include "quorate/admin.h"
 #include "tests/realsim/trio.h"
 
 namespace paxos::sim::os::clients_in_time_test {
@@ -245,6 +246,24 @@ TEST(ClientsInTimeTest, ADoorThatTheLeaderCannotReachKeepsItsClients) {
     Trio::Cut(*trio.machines[trio.leader], *trio.machines[trio.follower()]);
     Pass(10s);
     CheckGaps(callers, kUntilRelayed);
+  });
+}
+
+TEST(ClientsInTimeTest, ABackupWaitsForAServerThatSavesButLeavesOneThatFallsSilent) {
+  WithTrio({.kind = Trio::Kind::kService}, [](Trio& trio) {
+    const std::size_t slow = trio.follower();
+    ++trio.machines[slow]->disk->hangs;
+    const std::string servers = Trio::AddressOf(slow) + "," + Trio::AddressOf(trio.third());
+    const Process& backup = kernel().processes.Start(*trio.clients, "backup", [servers] {
+      return service::Backup({.servers = servers, .log = nullptr}, "file") ? 0 : 1;
+    });
+    Pass(70s);
+    PAXOS_CHECK("TRIO", !backup.status);
+    kernel().scheduler.Freeze(*trio.processes[slow]);
+    Pass(50s);
+    PAXOS_CHECK("TRIO", !backup.status);
+    Pass(20s);
+    PAXOS_CHECK("TRIO", backup.status == 0);
   });
 }
 

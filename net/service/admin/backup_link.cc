@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/clients/port_protocol.h"
 #include "paxos/session/protocol.h"
 
 namespace paxos::service::detail {
@@ -13,6 +14,10 @@ using paxos::detail::ComparisonAnswer;
 using paxos::detail::ComparisonRequest;
 
 namespace {
+
+// A server that runs on its program's `io` says nothing while it writes its state down.
+constexpr Duration kSilenceOfSavingMax = std::chrono::minutes{1};
+constexpr const char* kNoAnswer = "it does not answer";
 
 // `group` is that of its frame: the reason of a refusal, or 0.
 Result<BackupPart> PartOrRefusal(BackupPart part, std::uint32_t group) {
@@ -30,27 +35,42 @@ BackupLink::BackupLink(const std::string& endpoint, const BackupSource& source) 
   net::Greeting greeting = net::detail::GreetingOfClient(
       source.cluster, {{FrameType::kBackupPart, kFramePayloadBytesMax},
                        {FrameType::kClientResponse, kFramePayloadBytesMax}});
+  net::detail::AllowPortFrames(greeting.limits);
   greeting.ours = [cluster = source.cluster] { return net::Hello{.cluster = cluster}; };
   connection_.Open(endpoint, {greeting, source.dial});
-  Await([this] { return connection_.is_connected(); }, source_.patience);
+  Await([this] { return connection_.is_connected(); });
 }
 
 Result<BackupPart> BackupLink::Ask(const BackupRequest& request) {
-  constexpr Duration kQuietWait = std::chrono::seconds{2};
   if (!failure_.ok()) return failure_;
   connection_.Send(FrameType::kBackupRequest, 0, request);
+  if (request == BackupRequest{}) AwaitSaving();
+  return TakePart();
+}
+
+// The kernel notices neither a frozen server, nor a proxy that passes nothing on.
+void BackupLink::AwaitSaving() {
+  const Duration step = std::clamp<Duration>(source_.patience, std::chrono::milliseconds{100},
+                                             std::chrono::seconds{2});
+  const Duration silence_max = std::max(source_.patience, kSilenceOfSavingMax);
   const auto is_answered = [this] { return !answers_.empty() || !failure_.ok(); };
-  if (!runtime_.RunUntil(is_answered, std::min(source_.patience, kQuietWait)) &&
-      request == BackupRequest{})
-    source_.say("waiting: the server writes its state down");
-  return TakeAnswer(request == BackupRequest{} ? kSavingMax : source_.patience);
+  for (Duration waited{}; !runtime_.RunUntil(is_answered, step); waited += step) {
+    if (waited == Duration{}) source_.say("waiting: the server writes its state down");
+    if (waited >= kSavingMax || silence_ >= silence_max) {
+      failure_ = {ErrorCode::kUnavailable, kNoAnswer};
+    } else if (answers_probes_) {
+      if (silence_ == Duration{})
+        connection_.Send(FrameType::kLeaderNews, 0, net::detail::kNoPayload);
+      silence_ += step;
+    }
+  }
 }
 
 Result<ComparisonAnswer> BackupLink::Ask(const ComparisonRequest& request) {
   if (!failure_.ok()) return failure_;
   feature_ = "comparisons";
   connection_.Send(FrameType::kComparisonRequest, 0, request);
-  const Result<BackupPart> part = TakeAnswer(source_.patience);
+  const Result<BackupPart> part = TakePart();
   return part ? Decode<ComparisonAnswer>(part->bytes) : part.error();
 }
 
@@ -58,26 +78,29 @@ void BackupLink::AskForPart(const BackupRequest& request) {
   if (failure_.ok()) connection_.Send(FrameType::kBackupRequest, 0, request);
 }
 
-Result<BackupPart> BackupLink::TakeAnswer(Duration at_most) {
-  Await([this] { return !answers_.empty(); }, at_most);
+Result<BackupPart> BackupLink::TakePart() {
+  Await([this] { return !answers_.empty(); });
   if (!failure_.ok()) return failure_;
   Result<BackupPart> part = std::move(answers_.front());
   answers_.pop_front();
   return part;
 }
 
-void BackupLink::Await(const std::function<bool()>& is_there, Duration at_most) {
+void BackupLink::Await(const std::function<bool()>& is_there) {
   const auto is_over = [&] { return is_there() || !failure_.ok(); };
-  if (!runtime_.RunUntil(is_over, at_most))
-    failure_ = {ErrorCode::kUnavailable, "it does not answer"};
+  if (!runtime_.RunUntil(is_over, source_.patience))
+    failure_ = {ErrorCode::kUnavailable, kNoAnswer};
 }
 
 Status BackupLink::OnConnected(net::Connection& connection, const net::Hello& theirs) {
+  answers_probes_ = net::detail::TellsOfLeaders(theirs);
   return source_.log_in ? source_.log_in(connection, theirs) : Status::Ok();
 }
 
 // An ordinary response: the server cannot say what was acknowledged, since nobody leads.
 Status BackupLink::OnFrame(const Frame& frame) {
+  silence_ = {};
+  if (frame.type == FrameType::kLeaderNews) return Status::Ok();
   if (frame.type != FrameType::kBackupPart) {
     if (source_.is_news && source_.is_news(frame.payload)) return Status::Ok();
     failure_ = {ErrorCode::kUnavailable, "it knows no leader now"};

@@ -27,11 +27,11 @@ class BackupLink final : private net::detail::ServerConnectionEvents {
 
   // For several parts at a time: each AskForPart is answered by one TakePart.
   void AskForPart(const paxos::detail::BackupRequest& request);
-  Result<paxos::detail::BackupPart> TakePart() { return TakeAnswer(source_.patience); }
+  Result<paxos::detail::BackupPart> TakePart();
 
  private:
-  void Await(const std::function<bool()>& is_there, Duration at_most);
-  Result<paxos::detail::BackupPart> TakeAnswer(Duration at_most);
+  void Await(const std::function<bool()>& is_there);
+  void AwaitSaving();
 
   Status OnConnected(net::Connection& connection, const net::Hello& theirs) override;
   void OnNotConnected(const Status& why) override { failure_ = why; }
@@ -43,6 +43,8 @@ class BackupLink final : private net::detail::ServerConnectionEvents {
   net::detail::ServerConnection connection_{runtime_, *this};
   std::deque<Result<paxos::detail::BackupPart>> answers_;
   const char* feature_ = "backups";  // that the last question needs
+  bool answers_probes_ = false;
+  Duration silence_{};  // since a probe was sent
   Status failure_{};
 };
 
