@@ -23,8 +23,8 @@ constexpr auto kRecipes = std::to_array<Recipe>({
     {"latch-", "latch-"},  // Curator's LeaderLatch
     {kCuratorReader, kCuratorWriter},
     {kCuratorWriter, kCuratorWriter},
-    {"__lock__", "__lock__"},  // kazoo
-    {"__rlock__", "__lock__"},
+    {kKazooWriter, kKazooWriter},
+    {"__rlock__", kKazooWriter},
 });
 
 // "block-" and "dataBlock-" are no locks, but "dblock-" and "writelock-" are.
@@ -193,6 +193,14 @@ std::optional<std::string> AliasOf(const KeyRecord& placeholder, const KeyRecord
   const std::string beginning = contender.name.substr(0, parent) + alias;
   if (placeholder.name.starts_with(beginning)) return std::nullopt;
   return fmt::format("{}{:010}", beginning, SequenceOf(contender.name) - 1);
+}
+
+std::string_view RecipeOf(const KeyRecord& node) {
+  return node.HasClaim() ? lockservice::detail::RoleOfNode(node.name).recipe : "";
+}
+
+std::string TranslatedName(const KeyRecord& contender, std::string_view recipe) {
+  return std::string(contender.name).insert(contender.name.size() - kSequenceDigits, recipe);
 }
 
 std::int64_t SequenceOf(std::string_view name) {

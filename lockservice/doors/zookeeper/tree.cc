@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
+#include <map>
 #include <utility>
 
 #include "lockservice/access/demands.h"
@@ -86,6 +87,8 @@ Tree::Found Tree::Find(const std::string& name, KeyDetail detail) const {
   if (!page->keys.empty()) return {{}, std::move(page->keys.front())};
   if (const KeyRecord* placeholder = PlaceholderBehind(gateway_.feed().store, name))
     return {{}, *placeholder};
+  if (const KeyRecord* contender = ContenderBehind(gateway_.feed().store, name))
+    return Find(contender->name, detail);
   return name.empty() ? Found{{}, BuiltInNode(name)} : Found{{Code::kNoNode}};
 }
 
@@ -108,6 +111,30 @@ void Tree::AddAliases(LeaseId session, std::vector<KeyRecord>& children) const {
   }
 }
 
+// A recipe that sorts whole names could take a later stranger for an earlier one, and each would
+// wait for the other. kazoo does not, and lists the strangers that `extra_lock_patterns` names.
+void Tree::Translate(LeaseId session, std::vector<KeyRecord>& children) {
+  std::map<std::string_view, std::int64_t> newest_own;  // by recipe
+  for (const KeyRecord& child : children) {
+    if (child.lease != session || RecipeOf(child).empty()) continue;
+    std::int64_t& newest = newest_own[RecipeOf(child)];
+    newest = std::max(newest, SequenceOf(child.name));
+  }
+  if (newest_own.empty()) return;
+  for (KeyRecord& child : std::exchange(children, {})) {
+    const std::string_view its_recipe = RecipeOf(child);
+    bool keeps_name = its_recipe.empty() || newest_own.contains(its_recipe);
+    for (const auto& [recipe, newest] : newest_own) {
+      if (its_recipe.empty() || its_recipe == recipe) continue;
+      if (SequenceOf(child.name) < newest)
+        children.push_back({.name = TranslatedName(child, recipe)});
+      else if (recipe == kKazooWriter)
+        keeps_name = true;
+    }
+    if (keeps_name) children.push_back(std::move(child));
+  }
+}
+
 // An alias has the number of its placeholder, or the next one.
 const KeyRecord* PlaceholderBehind(const lockservice::detail::KeyStore& store,
                                    const std::string& alias) {
@@ -125,6 +152,19 @@ const KeyRecord* PlaceholderBehind(const lockservice::detail::KeyStore& store,
     if (!placeholder.tie || SequenceOf(placeholder.name) + 1 < number) continue;
     const KeyRecord* contender = store.FindWaiting(placeholder.tie->asked);
     if (contender != nullptr && AliasOf(placeholder, *contender) == alias) return &placeholder;
+  }
+  return nullptr;
+}
+
+const KeyRecord* ContenderBehind(const lockservice::detail::KeyStore& store,
+                                 const std::string& translated) {
+  if (translated.size() < kSequenceDigits) return nullptr;
+  const std::size_t number = translated.size() - kSequenceDigits;
+  for (const std::string_view recipe : kLibraryRecipes) {
+    if (!std::string_view(translated).substr(0, number).ends_with(recipe)) continue;
+    const KeyRecord* node = store.Find(
+        KeySpace::kTree, std::string(translated).erase(number - recipe.size(), recipe.size()));
+    if (node != nullptr && !RecipeOf(*node).empty() && RecipeOf(*node) != recipe) return node;
   }
   return nullptr;
 }

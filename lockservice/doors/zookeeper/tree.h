@@ -30,6 +30,9 @@ void WriteStat(Writer& out, const KeyRecord& node, std::size_t data_size);
 // Null: the name is no alias (recipes.h).
 const KeyRecord* PlaceholderBehind(const lockservice::detail::KeyStore& store,
                                    const std::string& alias);
+// Null: the name is no translated one (recipes.h).
+const KeyRecord* ContenderBehind(const lockservice::detail::KeyStore& store,
+                                 const std::string& translated);
 
 class Tree {
  public:
@@ -57,6 +60,9 @@ class Tree {
   // Appends the aliases (recipes.h) that `session` sees among these children. They come last, so
   // that a client which searches for its id finds its own node first.
   void AddAliases(LeaseId session, std::vector<KeyRecord>& children) const;
+  // [S34] Gives the contenders of other recipes than that of `session` their translated names
+  // (recipes.h), and removes those that have come after its own.
+  static void Translate(LeaseId session, std::vector<KeyRecord>& children);
 
  private:
   [[nodiscard]] Found Find(const std::string& name, KeyDetail detail) const;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "lockservice/doors/zookeeper/recipes.h"
 #include "lockservice/doors/zookeeper/tree.h"
 
 namespace lockservice::doors::zookeeper {
@@ -88,14 +89,24 @@ void Watches::Look() {
     if (key.space != KeySpace::kTree) continue;
     if (event.before && event.after) {
       Tell(EventType::kDataChanged, key.name);
+      TellOfTranslations(EventType::kDataChanged, key);
     } else {
       Tell(event.after ? EventType::kCreated : EventType::kDeleted, key.name);
+      if (!event.after) TellOfTranslations(EventType::kDeleted, key);
       if (!event.after && (key.kind == KeyKind::kPlaceholder || key.Waits()))
         with_aliases.emplace(ParentOf(key.name));
       Tell(EventType::kChildrenChanged, ParentOf(key.name));
     }
   }
   for (const std::string& parent : with_aliases) TellOfAliases(parent);
+}
+
+void Watches::TellOfTranslations(EventType type, const KeyRecord& node) {
+  if (RecipeOf(node).empty()) return;
+  for (const std::string_view recipe : kLibraryRecipes) {
+    const std::string name = TranslatedName(node, recipe);
+    if (recipe != RecipeOf(node) && by_name_.contains(name)) Tell(type, name);
+  }
 }
 
 // A data watch is only set on what exists, and those of stored nodes that are gone have fired.
@@ -110,7 +121,9 @@ void Watches::TellOfAliases(const std::string& parent) {
       continue;
     Audience audience;
     Gather(name, kDataWatch, audience);
-    if (!audience.empty() && PlaceholderBehind(store, name) == nullptr) gone.push_back(name);
+    if (!audience.empty() && PlaceholderBehind(store, name) == nullptr &&
+        ContenderBehind(store, name) == nullptr)
+      gone.push_back(name);
   }
   for (const std::string& alias : gone) Tell(EventType::kDeleted, alias);
 }

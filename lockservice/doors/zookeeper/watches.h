@@ -83,6 +83,7 @@ class Watches {
 
   void Await();
   void Tell(EventType type, std::string_view name);
+  void TellOfTranslations(EventType type, const KeyRecord& node);
   void TellOfAliases(const std::string& parent);
   void Gather(std::string_view name, WatchKinds kinds, Audience& audience) const;
   void Unlist(Own& own, std::string_view name);

@@ -130,6 +130,40 @@ TEST_F(ZooKeeperNodesTest, S34_AWriterThatBecomesAReaderStaysAheadOfAnotherDoors
   EXPECT_EQ(std::get<LockView>(rig.gateway.table.Answer(GetLock{"/a"})).waiting, 1U);
 }
 
+TEST_F(ZooKeeperNodesTest, S34_AContenderSeesAnOlderOneOfAnotherRecipeAsAWriterOfItsOwn) {
+  one.Ask(Create("/a"));
+  const std::string first = one.Ask(Create("/a/f__rlock__", "kazoo", kContender)).Text();
+  EXPECT_EQ(other.Ask(GetChildren("/a")).Texts(), Texts{"f__rlock__0000000000"});
+  other.Ask(Create("/a/_c_1-lock-", "", kContender));
+  const std::string translated = "f__rlock__lock-0000000000";
+  EXPECT_EQ(other.Ask(GetChildren("/a")).Texts(), (Texts{"_c_1-lock-0000000001", translated}));
+  EXPECT_EQ(other.Ask(GetData("/a/" + translated, Watching::kYes)).Text(), "kazoo");
+
+  one.Ask(Delete(first));
+  EXPECT_EQ(other.TakeEvents(), Texts{"deleted /a/" + translated});
+  EXPECT_EQ(other.Ask(Exists("/a/" + translated)).code, Code::kNoNode);
+}
+
+TEST_F(ZooKeeperNodesTest, AContenderCannotTakeALaterOneOfAnotherRecipeForItsPredecessor) {
+  one.Ask(Create("/a"));
+  one.Ask(Create("/a/lock-", "", kContender));
+  other.Ask(Create("/a/0__lock__", "", kContender));
+  EXPECT_EQ(one.Ask(GetChildren("/a")).Texts(), Texts{"lock-0000000000"});
+  one.Ask(Create("/a/lock-", "", kContender));
+  EXPECT_EQ(other.Ask(GetChildren("/a")).Texts(),
+            (Texts{"0__lock__0000000001", "lock-__lock__0000000000", "lock-0000000002"}));
+}
+
+TEST_F(ZooKeeperNodesTest, S34_TheEndOfAPlaceholderDoesNotEndTheWatchOfAnotherRecipesNode) {
+  one.Ask(Create("/a"));
+  const auto held = std::get<Taken>(*rig.gateway.Native(Take{{Claim{"/a"}}}));
+  one.Ask(Create("/a/f__lock__", "", kContender));
+  other.Ask(Create("/a/x__WRIT__", "", kContender));
+  ASSERT_EQ(other.Ask(GetData("/a/f__lock____WRIT__0000000001", Watching::kYes)).code, Code::kOk);
+  rig.gateway.Native(Give{{Claim{"/a"}}, {}, held.token});
+  EXPECT_EQ(other.TakeEvents(), Texts{});
+}
+
 class ZooKeeperRightsTest : public ZooKeeperTest {
  protected:
   ZooKeeperRightsTest() {
