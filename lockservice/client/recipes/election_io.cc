@@ -1,14 +1,21 @@
 #include "lockservice/client/recipes/election_io.h"
 
 #include "lockservice/client/deadline_io.h"
+#include "lockservice/objects/leader.h"
 
 namespace lockservice {
 namespace {
 
-std::optional<Elected> ElectedIn(const LockView& lock) {
-  if (!lock.holder) return std::nullopt;
-  return Elected{lock.holder->note.substr(0, kBusyNoteBytesMax), lock.holder->token,
-                 lock.holder->session};
+std::optional<Elected> ElectedIn(const LockDetail& lock) {
+  const Holder* leader = detail::LeaderOf(lock);
+  if (leader == nullptr) return std::nullopt;
+  return Elected{leader->note.substr(0, kBusyNoteBytesMax), leader->token, leader->session};
+}
+
+bool EndsOffice(const Event& event) {
+  return event.mode == Mode::kExclusive &&
+         (EndsHold(event.change) || event.change == Change::kBroken ||
+          event.change == Change::kLeft);
 }
 
 }  // namespace
@@ -24,7 +31,9 @@ paxos::Result<std::optional<Elected>> LeaderWatch::Next(const WaitOptions& wait)
       if (noted_ != Token{}) noted_.reset();
       vacated_.reset();
     }
-    if (update.has_value()) {
+    if (update.has_value() && update->state) {
+      if (paxos::Status read = HearState(*update->state, wait.cancel); !read.ok()) return read;
+    } else if (update.has_value()) {
       Hear(*update);
     } else if (!reads_rest || update.error().code() != paxos::ErrorCode::kTimeout) {
       return update.error();
@@ -41,17 +50,29 @@ bool LeaderWatch::MayHaveSuccessor() const {
   return untold_.size() == 1 && vacated_ && *watch_.position() < EndOf(*vacated_);
 }
 
+// A state does not show how its lock is held. So this reads the lock again, and goes on from there.
+paxos::Status LeaderWatch::HearState(const WatchedState& state, const std::stop_token& cancel) {
+  if (state.locks.empty()) {
+    Note(std::nullopt);
+    return paxos::Status::Ok();
+  }
+  watch_.SkipToState();
+  const auto lock = watch_.observer_.ReadAs<LockDetail>(DescribeLock{watch_.options_.name}, cancel);
+  if (!lock.has_value()) return lock.error();
+  watch_.options_.after = EndOf(lock->index);
+  Note(ElectedIn(*lock));
+  return paxos::Status::Ok();
+}
+
 // One command ends a leader's hold and grants the next one. That is one change of the leader.
 void LeaderWatch::Hear(const WatchUpdate& update) {
-  if (update.state)
-    Note(update.state->locks.empty() ? std::nullopt : ElectedIn(update.state->locks.front()));
   for (const Event& event : update.events) {
     // Several contenders can hold at once, and only the state says which is the oldest (S34).
     if (IsOfRecipe(event.mode)) {
       vacated_.reset();
       return watch_.SkipToState();
     }
-    if (EndsHold(event.change) && event.token == noted_) {
+    if (EndsOffice(event) && event.token == noted_) {
       Note(std::nullopt);
       vacated_ = event.position.index;
     } else if (event.change == Change::kGranted && event.mode == Mode::kExclusive) {
@@ -73,7 +94,7 @@ paxos::Result<Lock> Election::Campaign(std::string note, const WaitOptions& wait
 }
 
 paxos::Result<std::optional<Elected>> Election::Leader() {
-  const auto lock = session_.ReadAs<LockView>(GetLock{name_});
+  const auto lock = session_.ReadAs<LockDetail>(DescribeLock{name_});
   if (!lock.has_value()) return lock.error();
   return ElectedIn(*lock);
 }

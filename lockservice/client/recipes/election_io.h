@@ -1,5 +1,6 @@
 // One leader among many candidates. It is an exclusive lock whose note the others watch, and a
-// leader's generation is its token: give that to whatever the leader writes to (S05).
+// leader's generation is its token: give that to whatever the leader writes to (S05). Nobody
+// leads while the lock is shared, or its holder is broken or has no session.
 //
 //   Election election(*session, "scheduler");
 //   auto office = election.Campaign("10.0.0.7:80");
@@ -35,6 +36,7 @@ class LeaderWatch {
 
  private:
   [[nodiscard]] bool MayHaveSuccessor() const;
+  paxos::Status HearState(const WatchedState& state, const std::stop_token& cancel);
   void Hear(const WatchUpdate& update);
   void Note(const std::optional<Elected>& leader);
 

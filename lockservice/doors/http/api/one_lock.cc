@@ -5,6 +5,7 @@
 #include "lockservice/doors/http/api/reading.h"
 #include "lockservice/doors/http/api/views.h"
 #include "lockservice/objects/keys/recipes.h"
+#include "lockservice/objects/leader.h"
 
 namespace lockservice::doors::http {
 namespace {
@@ -62,6 +63,14 @@ bool HasUnknownTurns(const LookedAt& lock) {
          lockservice::detail::HasUnknownRecipe(feed.store, lock.name);
 }
 
+bool IsReaderInRecipe(const Exchange& exchange, const std::string& name, Token token) {
+  const auto& recipes = exchange.context().gateway.feed().store.RecipesAt(name);
+  return std::ranges::any_of(recipes, [token](const auto& each) {
+    const auto& [recipe, nodes] = each;
+    return !recipe.empty() && nodes.readers.contains(token) && !nodes.writers.contains(token);
+  });
+}
+
 void AddLock(const LookedAt& lock, JsonObject& json) {
   const LockDetail& detail = lock.detail;
   json.Flag("free", detail.holding == 0 && detail.waiting == 0);
@@ -106,20 +115,20 @@ void ServeCheck(Exchange& exchange, Parameters& given) {
 void ServeLock(Exchange& exchange, Parameters& given) { DescribeWith(exchange, given, AddLock); }
 void ServeQueue(Exchange& exchange, Parameters& given) { DescribeWith(exchange, given, AddQueue); }
 
-// An election is a lock, and its leader is the oldest holder (client/recipes/election_io.h).
 void ServeElection(Exchange& exchange, Parameters& given) {
   const std::string name = given.LockName();
   const Freshness freshness = GivenFreshness(given);
   if (RefuseMistake(exchange, given)) return;
   auto& reading = exchange.Keep<Reading>(exchange, Check{name});
   reading.Begin(freshness, [&exchange, &reading, name] {
-    const std::optional<LockView> lock = reading.Look<LockView>(GetLock{name});
+    const std::optional<LockDetail> lock = reading.Look<LockDetail>(DescribeLock{name});
     if (!lock) return;
     JsonObject json;
     json.Bytes("name", name);
-    if (lock->holder) {
+    const Holder* leader = lockservice::detail::LeaderOf(*lock);
+    if (leader != nullptr && !IsReaderInRecipe(exchange, name, leader->token)) {
       json.Json("leader",
-                OldestHolderJson(exchange, name, *lock->holder, reading.now(), kBusyNoteBytesMax));
+                OldestHolderJson(exchange, name, *leader, reading.now(), kBusyNoteBytesMax));
     }
     exchange.Reply(
         {200, json.Number("waiting", lock->waiting).Json("read", reading.Json()).Line()});

@@ -79,6 +79,20 @@ TEST_F(ClientWatchTest, S13_AnObserverOfAnElectionSeesEachLeaderOnce) {
   EXPECT_FALSE(leaders.Next()->has_value());
 }
 
+TEST_F(ClientWatchTest, NeitherASharedNorABrokenHolderLeadsAnElection) {
+  ASSERT_TRUE(std::holds_alternative<Taken>(ann->Call(Take{{Claim{"shared", Mode::kShared}}})));
+  EXPECT_FALSE(Election(*bob, "shared").Leader()->has_value());
+  EXPECT_FALSE(Election(*bob, "shared").Observe().Next()->has_value());
+
+  Election election(*bob, "e");
+  LeaderWatch leaders = election.Observe();
+  const Lock office = *Election(*ann, "e").Campaign("ann");
+  EXPECT_TRUE(leaders.Next()->has_value());
+  ASSERT_TRUE(std::holds_alternative<Released>(bob->Call(Break{"e"})));
+  EXPECT_FALSE(election.Leader()->has_value());
+  EXPECT_FALSE(leaders.Next()->has_value());
+}
+
 TEST_F(ClientWatchTest, S13_APageThatEndsBetweenTwoLeadersShowsNoVacancy) {
   Election election(*ann, "e");
   LeaderWatch leaders = election.Observe();

@@ -24,6 +24,32 @@ TEST_F(HttpElectionTest, NobodyLeadsAfterAResignationEvenDuringAMinHold) {
   EXPECT_FALSE(election.Has("leader"));
 }
 
+TEST_F(HttpElectionTest, ASharedHolderDoesNotLead) {
+  rig.gateway.Native(Take{{Claim{"e", Mode::kShared}}});
+  EXPECT_FALSE(Get("election?name=e").Has("leader"));
+}
+
+TEST_F(HttpElectionTest, ABrokenHolderLeadsNoMore) {
+  Hold("name=e");
+  ASSERT_TRUE(Get("election?name=e").Has("leader"));
+  rig.gateway.Native(Break{"e"});
+  EXPECT_FALSE(Get("election?name=e").Has("leader"));
+}
+
+TEST_F(HttpElectionTest, AWriterOfARecipeLeadsAndAReaderDoesNot) {
+  const Tenant tenant{Door::kZooKeeper};
+  const auto opened = rig.gateway.Native(LeaseCall{tenant, OpenLease{std::chrono::hours{1}}});
+  for (const std::string ending : {"__lock__", "__rlock__"}) {
+    const PutKey node{.name = "/f" + ending,
+                      .lease = std::get<Leased>(opened.value_or(Leased{})).lease,
+                      .claim = KeyClaim{ending, "/~"},
+                      .is_sequential = true};
+    rig.gateway.Native(LeaseCall{tenant, EditKeys{KeySpace::kTree, {node}}});
+    ASSERT_EQ(JsonAt<int>(Get("lock?name=" + ending), "/holding"), 1);
+    EXPECT_EQ(Get("election?name=" + ending).Has("leader"), ending == "__lock__");
+  }
+}
+
 TEST_F(HttpElectionTest, ShowsAsMuchOfTheNoteAsOtherObserversSee) {
   Hold("name=e&note=" + std::string(2000, 'n'));
   EXPECT_EQ(JsonAt(Get("election?name=e"), "/leader/note").size(), kBusyNoteBytesMax);
