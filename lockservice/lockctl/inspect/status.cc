@@ -38,6 +38,9 @@ lockctl --endpoints 127.0.0.1:7201 status >/dev/null || echo "this server is not
 };
 
 constexpr paxos::Duration kStatusPatience = std::chrono::seconds{2};
+constexpr const char* kWithoutMajority =
+    ". Start the servers that are down. If a majority of the disks is gone for good, `lockd "
+    "salvage` saves what is left for a new cluster";
 constexpr const char* kNoMember = "no-member";
 
 enum class StatusScope : std::uint8_t { kMembersIfChanged, kMembers, kEndpoints };
@@ -221,11 +224,12 @@ void ProbeOtherMembers(paxos::net::Runtime& runtime, ClientIdentity identity,
 int JudgeStatus(std::span<const std::unique_ptr<Probe>> probes) {
   if (std::ranges::none_of(probes, [](const auto& p) { return p->status() != nullptr; })) {
     if (std::ranges::none_of(probes, &Probe::is_refused))
-      return Fail(ExitCode::kUnreachable, "no server answers");
+      return Fail(ExitCode::kUnreachable, std::string("no server answers") + kWithoutMajority);
     return Fail(ExitCode::kNotPermitted, "not permitted: no server admits this client");
   }
   if (std::ranges::none_of(probes, &Probe::has_leader))
-    return Fail(ExitCode::kTryLater, "none of these servers leads or knows a leader");
+    return Fail(ExitCode::kTryLater,
+                std::string("none of these servers leads or knows a leader") + kWithoutMajority);
   return 0;
 }
 

@@ -385,6 +385,14 @@ TEST_F(LockctlTest, StatusShowsEveryServer) {
     EXPECT_NE(status.out.find(text), std::string::npos) << status.out;
 }
 
+TEST_F(LockctlTest, StatusPointsToSalvageOnlyWithoutAMajority) {
+  const std::size_t leader = Leader();
+  KillNode((leader + 1) % 3);
+  EXPECT_FALSE(Ctl({"status"}).err.contains("lockd salvage"));
+  KillNode(leader);
+  EXPECT_TRUE(Eventually([&] { return Ctl({"status"}).err.contains("lockd salvage"); }));
+}
+
 // ---- guard ----------------------------------------------------------------------------------
 
 TEST_F(LockctlTest, S05_TheGuardLetsNoStaleTokenIn) {
