@@ -473,5 +473,89 @@ TEST_F(RedisScriptKeysTest, OtherHashesAreRefused) {
   }
 }
 
+// Its table has the first token of a restored cluster, and keeps what the test has written before.
+class RestoredScriptKeysTest : public RedisScriptKeysTest {
+ protected:
+  static constexpr std::uint64_t kFirst = 1'800'000'000'000'001;
+  static constexpr std::int64_t kFloor = 18'000'000'000'000;
+
+  void Restore(std::uint64_t first = kFirst) {
+    LockTable restored(LockTableOptions{});
+    restored.GoOnFrom(table_.table.last_token());
+    restored.CopyDurable(table_.table, paxos::CommandIndex{});
+    table_.table.Swap(restored);
+    table_.OpenAt(paxos::CommandIndex{first});
+  }
+  // A new client runs the script, and its lock expires.
+  std::string Draw(const std::string& script) {
+    std::string answer =
+        FakeClient(commons_, table_)
+            .AskWords({"EVAL", "local r, me = redis.call, ARGV[1] " + script, "0", "somebody"});
+    Advance(10s);
+    return answer;
+  }
+  static std::string AsAnswer(std::int64_t number) { return ":" + std::to_string(number) + "\r\n"; }
+};
+
+TEST_F(RestoredScriptKeysTest, S24_EachFormOfCounterGoesOnAboveItsLostTokens) {
+  std::int64_t later = 0;
+  for (const std::string count :
+       {"r('setnx', 'c', 0) return r('incr', 'c')",
+        "local n = r('incr', 'c') r('expire', 'c', 999) return n",
+        "local n = (r('get', 'c') or 0) + 1 r('set', 'c', n, 'ex', 999) return n",
+        "return r('incr', 'c')", "return 0 + (r('incr', 'c') .. '')"}) {
+    EXPECT_EQ(Draw(kTake + count).front(), ':') << count;
+    later += 1000;
+    Restore(kFirst + 100 * static_cast<std::uint64_t>(later));
+    for (const int nth : {1, 2})
+      EXPECT_EQ(Draw(kTake + count), AsAnswer(kFloor + later + nth)) << count;
+    FakeClient(commons_, table_).Ask("DEL c");
+  }
+}
+
+TEST_F(RestoredScriptKeysTest, S24_ATokenInTheLocksValueComesFromACounterThatTheBackupLacks) {
+  Restore();
+  Eval("if r('exists', 'k') == 0 then r('set', 'k', me .. r('incr', 'c'), 'px', 9000) end");
+  EXPECT_EQ(HolderOf("k").note, "ann" + std::to_string(kFloor + 1));
+}
+
+TEST_F(RestoredScriptKeysTest, S24_ACounterThatWasAboveTheFloorJumpsOnce) {
+  Draw(kTake + "r('set', 'c', " + std::to_string(2 * kFloor) + ")");
+  Restore();
+  for (const int nth : {1, 2}) EXPECT_EQ(Draw(kCount), AsAnswer(3 * kFloor + nth));
+}
+
+TEST_F(RestoredScriptKeysTest, ACounterThatJumpsKeepsTheTtlOfItsFirstCount) {
+  Restore();
+  Draw(kTake + "local n = r('incr', 'c') if n == 1 then r('expire', 'c', 99) end return n");
+  EXPECT_EQ(ValueOf("c"), std::to_string(kFloor + 1));
+  Advance(99s);
+  EXPECT_EQ(ValueOf("c"), "");
+}
+
+TEST_F(RestoredScriptKeysTest, OtherCountsStayTrue) {
+  Restore();
+  for (const std::string count :
+       {"r('incr', 'c') return 1", "local n = r('incr', 'c') return n <= 3 and n",
+        "local n = r('incr', 'c') r('pexpire', 'c', 9000) return n", "r('set', 'c', 1) return 1"}) {
+    EXPECT_EQ(Eval(kTake + count), kOne) << count;
+    EXPECT_EQ(ValueOf("c"), "1") << count;
+    EXPECT_EQ(ann_.Ask("DEL k c"), ":2\r\n");
+  }
+}
+
+TEST_F(RestoredScriptKeysTest, ACounterOfAClusterThatReplacesNoneBeginsAtOne) {
+  table_.OpenAt(paxos::CommandIndex{kFirst + 1});
+  EXPECT_EQ(Eval(kCount), kOne);
+}
+
+TEST_F(RestoredScriptKeysTest, AKeyThatMayNotBeReadIsRefusedOnce) {
+  Restore();
+  gateway_.hidden = "c";
+  const std::string answer = Eval(kCount);
+  EXPECT_EQ(CodeOf(answer), "-NOAUTH");
+  EXPECT_EQ(std::ranges::count(answer, '\n'), 1);
+}
+
 }  // namespace
 }  // namespace lockservice::doors::redis::script_keys_test
