@@ -107,8 +107,9 @@ return redis.call('set', name, ARGV[1], 'px', 1500))";
 
 // [INV-36] Each refused release is owed to a holder that has died. The probe takes a name of its
 // own on one connection, and frees it on another without its value, or shortens its TTL. It always
-// has the same value, so a take may find its earlier lock, and renew that. This holds only in a
-// quiet world, and on connections that are not late.
+// has the same value, so a take may find its earlier lock, and renew that. The connections swap
+// their roles after a plain DEL, and after each release once both have shown that they are a
+// pool's. The rule holds only in a quiet world.
 class DisputeProbe final : public DoorProbe {
  public:
   explicit DisputeProbe(const Setting& setting) : DoorProbe(setting, DoorPort::kRedis, 2) {}
@@ -123,7 +124,8 @@ return redis.call('set', KEYS[1], ARGV[1], 'px', 900))";
     has_level_ = HasLevel(lockservice::kTakeoversLevel);  // U1
     is_releasing_ = false;
     Send(has_level_ && random().Chance(1, 2) ? RespOf({"EVAL", kTakeOrRenew, "1", name_, "pooled"})
-                                             : RespOf({"SET", name_, "pooled", "NX", "PX", "900"}));
+                                             : RespOf({"SET", name_, "pooled", "NX", "PX", "900"}),
+         taker_);
   }
 
   std::size_t Hear(std::string_view bytes, std::size_t /*connection*/) override {
@@ -141,12 +143,14 @@ return redis.call('set', KEYS[1], ARGV[1], 'px', 900))";
   void SendRelease() {
     is_releasing_ = true;
     is_shortening_ = has_level_ && random().Chance(1, 4);
-    if (is_shortening_) return Send(RespOf({"PEXPIRE", name_, "40"}), 0);
+    if (is_shortening_) return Send(RespOf({"PEXPIRE", name_, "40"}), taker_);
     const std::string plain = RespOf({"DEL", name_});
     const std::array ways{plain, RespOf({"MULTI"}) + plain + RespOf({"EXEC"}),
                           RespOf({"GETDEL", name_}),
                           RespOf({"EVAL", "return redis.call('del', KEYS[1]) + 0", "1", name_})};
-    Send(ways.at(random().Below(ways.size())), 1);
+    const std::string& way = ways.at(random().Below(ways.size()));
+    is_plain_ = way == plain;
+    Send(way, 1 - taker_);
   }
 
   std::size_t HearOfRelease(std::string_view bytes) {
@@ -159,12 +163,14 @@ return redis.call('set', KEYS[1], ARGV[1], 'px', 900))";
     const bool has_failed = !is_refused && bytes.find("-ERR") != std::string_view::npos;
     // A take can still renew a disputed lock that was only shortened.
     may_have_died_ = !is_calm || has_failed || (is_shortening_ && may_have_died_);
+    if (swaps_ >= 2 || (!is_shortening_ && is_plain_ && bytes == ":1\r\n")) taker_ = ++swaps_ % 2;
     Think();
     return bytes.size();
   }
 
   void OnLeft() override {
     may_have_died_ = false;
+    taker_ = swaps_ = 0;
     name_ = NewName("disputed");
   }
 
@@ -173,6 +179,9 @@ return redis.call('set', KEYS[1], ARGV[1], 'px', 900))";
   bool has_level_ = false;
   bool is_releasing_ = false;
   bool is_shortening_ = false;
+  bool is_plain_ = false;
+  std::size_t taker_ = 0;
+  std::size_t swaps_ = 0;
   bool may_have_died_ = false;  // a holder, since the last release or refusal
 };
 

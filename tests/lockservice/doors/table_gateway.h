@@ -63,6 +63,7 @@ class TableGateway final : public Gateway, public Overview {
   std::vector<Member> members{};
   paxos::MembersStatus listed{};
   paxos::Instant judged = paxos::kNever;
+  Origin origin{};  // of every session
   bool cut_off = false;
   DoorCounts counted{};  // only calls and reads are counted
   int yields = 0;
@@ -125,6 +126,7 @@ class TableGateway final : public Gateway, public Overview {
       const std::string& note_prefix) const override {
     return table.HoldersOf(caller.tenant(), lock, note_prefix);
   }
+  [[nodiscard]] Origin RecallOrigin(paxos::SessionId /*session*/) const override { return origin; }
   [[nodiscard]] KeyFeed feed() const override {
     return {index_,         table.last_token(), table.oldest_revision(), table.key_store(),
             table.events(), levels.machine,     table.redis_master(),    table.first_token()};

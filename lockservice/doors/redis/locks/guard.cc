@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "lockservice/objects/force.h"
 #include "lockservice/objects/leases/expiry_marks.h"
 
 namespace lockservice::doors::redis {
@@ -41,18 +42,33 @@ std::optional<Loss> FindLoss(Gateway& gateway, const Caller& caller, const std::
   }
 }
 
+// The holder has probably tried to end its grant, and so sends no release any more.
+bool IsExcused(Loss loss) {
+  return loss == Loss::kExpiredAfterRefusal || loss == Loss::kExpiredAsAsked;
+}
+
+// All connections of a pool come from one program on one host. A server that does not have the
+// holder's grant yet knows no origin, and then refuses no more than Redis would.
+bool MayBeOfPool(const Gateway& gateway, const Caller& caller, const LeaseFacts& holder) {
+  Origin own{caller.remote, caller.user, caller.name, caller.program};
+  own.Shorten();
+  return !lockservice::detail::IsAnotherClient(own, gateway.RecallOrigin(holder.id));
+}
+
 }  // namespace
 
-// A connection of a pool also remembers grants that have ended through another connection. And it
-// is late only once, since it serves other clients afterwards.
+// A connection of a pool also remembers grants that its pool has ended or tried to end.
+// And it is late only once, since it serves other clients afterwards.
 void ForgetUnlessLate(Gateway& gateway, const Caller& caller, const std::string& name,
                       const LeaseView& lock, OwnGrants& grants) {
   const OwnGrants::Grant* grant = grants.Find(name);
   if (grant == nullptr || !lock.lease || grant->lease == lock.lease->id) return;
   if (grant->came_late_at && grant->came_late_at != lock.lease->id) return grants.Remove(name);
-  if (grant->loss != Loss::kUnknown) return;
-  const std::optional<Loss> loss = FindLoss(gateway, caller, name, grant->lease);
-  loss ? grants.Replace(name, {grant->lease, 0, *loss, grant->came_late_at}) : grants.Remove(name);
+  const std::optional<Loss> loss =
+      grant->loss != Loss::kUnknown ? grant->loss : FindLoss(gateway, caller, name, grant->lease);
+  if (!loss || (IsExcused(*loss) && MayBeOfPool(gateway, caller, *lock.lease)))
+    return grants.Remove(name);
+  grants.Replace(name, {grant->lease, 0, *loss, grant->came_late_at});
 }
 
 Readings ReadingsIn(const LockRequest& request, const LockOutcome& outcome, const Caller& caller) {
@@ -71,8 +87,8 @@ Readings ReadingsIn(const LockRequest& request, const LockOutcome& outcome, cons
 }
 
 // If the client is the late one, the holder is another client, which may come late too. But a
-// late client deletes only once, so a connection that insists may well be the holder's. So may
-// one whose own expiry had an excuse, or each refusal of a pool would bring two more.
+// late client deletes only once, so a connection that insists may well be the holder's. So may one
+// whose own expiry had an excuse, and one of a pool, or each refusal would bring the next.
 std::vector<LeaseAction> ReportDisputes(Client& client, const Rehearsal& rehearsal,
                                         const std::vector<LockRequest>& requests) {
   Disputes& disputes = client.gateway().disputes();
@@ -85,8 +101,8 @@ std::vector<LeaseAction> ReportDisputes(Client& client, const Rehearsal& rehears
   for (const std::string& name : disputed) {
     disputes.Report(client.commons.context, Door::kRedis, name);
     const OwnGrants::Grant* lost = client.grants.Find(name);
-    if (lost != nullptr && !lost->came_late_at && lost->loss != Loss::kExpiredAfterRefusal &&
-        lost->loss != Loss::kExpiredAsAsked)
+    if (lost != nullptr && !lost->came_late_at && !client.grants.is_pooled() &&
+        !IsExcused(lost->loss))
       may_be_holder = false;
     if (requests.empty() || std::ranges::any_of(requests, &LockRequest::frees))
       client.grants.NoteLate(name, view_of(name).lease.value_or(LeaseFacts{}).id);

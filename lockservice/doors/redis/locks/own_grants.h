@@ -87,6 +87,10 @@ class OwnGrants {
     if (const Grant* grant = Find(name)) Replace(name, {grant->lease, 0, grant->loss, successor});
   }
 
+  // The connection has freed another's grant by its name alone, as those of a pool do.
+  void NotePooled() { is_pooled_ = true; }
+  [[nodiscard]] bool is_pooled() const { return is_pooled_; }
+
   void NoteRead(std::string_view name, Reading reading) { readings_.Put(name, reading); }
   [[nodiscard]] bool HasRead(std::string_view name, Reading reading) const {
     const Reading* last = readings_.Find(name);
@@ -125,6 +129,7 @@ class OwnGrants {
   Token first_token_{};
   LeaseId newest_{};
   std::optional<LeaseId> horizon_{};
+  bool is_pooled_ = false;
 };
 
 }  // namespace lockservice::doors::redis

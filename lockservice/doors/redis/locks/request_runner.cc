@@ -157,7 +157,12 @@ void RequestRunner::Note(const Leased& leased) {
   outcome_.is_done = !request_.frees() || outcome_.freed == request_.names.size();
   for (const std::string& name : request_.names) {
     if (leased.taken) grants_.Add(name, request_.value, leased.lease);
-    if (request_.frees() && outcome_.is_done) grants_.Remove(name);
+    if (!request_.frees() || !outcome_.is_done) continue;
+    const OwnGrants::Grant* own = grants_.Find(name);
+    if (request_.evidence == Evidence::kConnection &&
+        (own == nullptr || own->lease != called_on_) && request_.names.size() == 1)
+      grants_.NotePooled();
+    grants_.Remove(name);
   }
 }
 

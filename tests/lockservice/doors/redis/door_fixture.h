@@ -72,6 +72,9 @@ class FollowerGateway final : public Gateway {
       const std::string& note_prefix) const override {
     return table_.PeekHolders(caller, lock, note_prefix);
   }
+  [[nodiscard]] Origin RecallOrigin(paxos::SessionId session) const override {
+    return table_.RecallOrigin(session);
+  }
   [[nodiscard]] KeyFeed feed() const override {
     KeyFeed feed = table_.feed();
     if (stale) feed.applied = {};

@@ -1,3 +1,5 @@
+#include <deque>
+
 #include "lockservice/doors/redis/scripts/redisson.h"
 #include "tests/lockservice/doors/redis/door_fixture.h"
 
@@ -341,7 +343,38 @@ TEST_F(RedisSuccessorTest, ALateConnectionNeitherFreesNorRewritesAnUndisputedLoc
   EXPECT_EQ(bob_.Ask("GET k\r\nTTL k"), "$1\r\nc\r\n:8\r\n");
 }
 
-TEST_F(RedisLocksTest, AConnectionIsLateAlsoIfItsExpiryHasCausedNoDispute) {
+TEST_F(RedisLocksTest, AnExpiryCostsAPoolInStrictRotationOneRefusalAndOneForItsLateConnection) {
+  for (const std::size_t size : {2U, 3U, 4U, 5U}) {
+    for (const bool is_own_expiry : {false, true}) {
+      std::deque<FakeClient> pool;
+      while (pool.size() < size) pool.emplace_back(commons_, table_);
+      std::size_t turn = 0;
+      const auto ask = [&](const char* line) { return pool[turn++ % size].Ask(line); };
+      const auto count_refusals = [&] {
+        int refusals = 0;
+        for (int job = 0; job < 10; ++job, Advance(seconds{2}))
+          refusals += ask("SET k v NX PX 1000") == kOk && ask("DEL k") == kOne ? 0 : 1;
+        return refusals;
+      };
+      ASSERT_EQ(count_refusals(), 0);
+      is_own_expiry ? ask("SET k v NX PX 1000") : ann_.Ask("SET k v NX PX 1000");
+      Advance(seconds{2});
+      if (is_own_expiry) ask("DEL k");
+      EXPECT_LE(count_refusals(), is_own_expiry ? 2 : 1) << size;
+    }
+  }
+}
+
+TEST_F(RedisLocksTest, APoolThatHasShortenedOneGrantFreesTheNext) {
+  ann_.Ask("SET k a NX EX 99");
+  bob_.Ask("SET k a XX PX 10");
+  Advance(seconds{1});
+  bob_.Ask("SET k b NX EX 99");
+  EXPECT_EQ(ann_.Ask("DEL k"), kOne);
+}
+
+TEST_F(RedisLocksTest, AnotherHostsConnectionIsLateAlsoIfItsExpiryHasCausedNoDispute) {
+  table_.origin.address = "10.0.0.9:40312";
   for (const char* excuse : {"DEL k", "PEXPIRE k 10"}) {
     bob_.Ask("DEL k\r\nSET k dies NX PX 10");
     Advance(seconds{1});
