@@ -38,7 +38,7 @@ bool Availability::MustServe(const Group& group) const {
   const auto count = std::ranges::count_if(world_.servers, IsImpaired);
   // With another fault, the servers that clients reach may all be out, or not reach the leader.
   if (world_.hidings > 0) return world_.hidings == 1 && count == 0;
-  if (count != 1) return count == 0;
+  if (count != 1 || world_.has_sole_voter) return count == 0;
   const Server& impaired = *std::ranges::find_if(world_.servers, IsImpaired);
   // A torn write cannot be told from a vote that was synced and then damaged. Such a server waits
   // for all voters, since it may not trade a vote for progress [N2].

@@ -11,6 +11,7 @@
 //    from some servers.
 //  - A server's write was torn or has failed, and some voter has had a fault in the last 10 s [N2].
 //  - A group with two voters has a fault that began after the operator's `remove` did.
+//  - The cluster has only one server, and that has a fault.
 //  - The cluster is not ready yet after a disaster.
 #pragma once
 

@@ -23,6 +23,12 @@ void ClientPace::OnAsking(bool is_question) const {
 
 void ClientPace::OnAnswer(bool is_question) const {
   (is_question ? waits().question : waits().call).reset();
+  waits().trusted = world.instance();
+}
+
+void ClientPace::OnToldOfAnother(bool is_question) const {
+  OnAnswer(is_question);
+  waits().trusted.reset();
 }
 
 void ClientPace::Rest(Random& random) const {

@@ -13,6 +13,10 @@ struct ClientPace {
   [[nodiscard]] bool DrawIsQuestion(Random& random) const;
   void OnAsking(bool is_question) const;
   void OnAnswer(bool is_question) const;
+  // News of another cluster is an answer too, and ClientJudge checks that it is true.
+  void OnToldOfAnother(bool is_question) const;
+  // The program has a new client, which knows no cluster yet.
+  void OnNewClient() const { waits().trusted.reset(); }
   // Sleeps until the next request is due. All clients have busy and quiet spells together, and some
   // clients and groups are slow all the time.
   void Rest(Random& random) const;

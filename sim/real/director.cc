@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <ranges>
 #include <thread>
 
@@ -19,7 +20,7 @@ constexpr Duration kStuck = seconds{120};
 constexpr Duration kPatience = seconds{10};
 // After all are ready, for the first leader to read its clock.
 constexpr Duration kSettlesIn = seconds{1};
-// For a client to hear that its cluster was made anew, and to be served as a new one.
+// For a client to hear that its cluster was made anew.
 constexpr Duration kQuickError = seconds{5};
 // Far more than any load here takes.
 constexpr std::uint64_t kTurnsInAStepMax = 200'000;
@@ -28,6 +29,13 @@ bool WaitsSince(const ClientUnit& client, Time time) {
   return std::ranges::any_of(client.waits_since, [time](const Waits& waits) {
     return waits.Longest().value_or(kEndOfTime) <= time;
   });
+}
+
+// These faults need a second server. A sole voter's disk is damaged only at the end of its run.
+bool NeedsPeers(FaultClass what) {
+  using enum FaultClass;
+  return std::ranges::contains(
+      std::array{kPartition, kOneWay, kStrangers, kMembers, kHandover, kDamage, kLostDisk}, what);
 }
 
 }  // namespace
@@ -74,6 +82,8 @@ void Director::Run() {
   if (upgrades_) upgrades_->Finish();
   Recover();
   if (upgrades_) AwaitUpgrade();
+  if (world_.has_sole_voter && world_.plan.classes.Has(FaultClass::kDamage))
+    return DamageSoleVoter();
   Close();
   if (!world_.difference.empty()) JudgeDifference();
 }
@@ -136,6 +146,7 @@ void Director::RunFaults() {
 }
 
 void Director::Begin(const Fault& fault) {
+  if (world_.has_sole_voter && NeedsPeers(fault.what)) return;
   faults_begun_.push_back(fault);
   switch (fault.what) {
     case FaultClass::kMembers:
@@ -229,7 +240,14 @@ void Director::Outlive() {
   const Time ready = World::now();
   Pass(kSettlesIn);
   if (world_.violation || world_.origin()->remedy != Disaster::Remedy::kAnew) return;
-  const auto waits = [ready](const ClientUnit& each) { return WaitsSince(each, ready); };
+  // A client that knows already may have made a call that the state machine lets wait.
+  const auto is_unaware = [this, ready](const Waits& each) {
+    return each.trusted && *each.trusted < world_.instance() &&
+           each.Longest().value_or(kEndOfTime) <= ready;
+  };
+  const auto waits = [&](const ClientUnit& each) {
+    return std::ranges::any_of(each.waits_since, is_unaware);
+  };
   while (!world_.violation && std::ranges::any_of(world_.clients, waits)) {
     Step();
     if (World::now() <= ready + deployment_.TimeToNotice() + kQuickError) continue;
@@ -263,7 +281,30 @@ void Director::AwaitUpgrade() {
         [] { return "all servers run the new version, but a log lacks its level or shapes"; });
 }
 
-void Director::Close() {
+// [N1] Its process is killed amid calls, and then the end of its log is damaged. It may refuse to
+// start, which ends the run. If it serves without a call that it has answered, the judges see that.
+void Director::DamageSoleVoter() {
+  AwaitClients();
+  Random random = world_.plan.chance.Of(Subject::kSwarm, 109);
+  Server& server = world_.servers.front();
+  world_.is_rush = true;
+  Pass(DurationBetween(random, milliseconds{200}, seconds{2}));
+  world_.is_rush = false;
+  if (world_.violation) return;
+  World::Say(server.name() + " is killed");
+  supervisor_.PowerOff(server, os::Unsynced::kKept, random.Next());
+  server.is_damaged = LoseLastBlock(server, random);
+  if (server.is_damaged) world_.Hit(RealMark::kLastBlockLost);
+  Pass(kPatience);
+  if (server.failed_starts > 0 || !server.is_ready) world_.Hit(RealMark::kSoleVoterRefused);
+  world_.is_closing = true;
+  ++server.holds;
+  supervisor_.Kill(server);
+  for (ClientUnit& client : world_.clients) supervisor_.Kill(client);
+  JudgeHistory();
+}
+
+void Director::AwaitClients() {
   const Time healed = World::now();
   const auto has_served = [healed](const Group& each) { return each.called_at > healed; };
   const auto is_served = [healed](const ClientUnit& each) { return !WaitsSince(each, healed); };
@@ -275,6 +316,10 @@ void Director::Close() {
       [] { return "some group has acknowledged no call"; });
   Await([&] { return deployment_.HaveAllHeardSince(healed); },
         [] { return "a subscriber gets neither events nor an error"; });
+}
+
+void Director::Close() {
+  AwaitClients();
   world_.is_closing = true;
   const auto has_ended = [](const Unit& each) { return each.process == nullptr; };
   Await([&] { return std::ranges::all_of(world_.clients, has_ended); },
@@ -290,6 +335,10 @@ void Director::Close() {
   }
   Await([&] { return std::ranges::all_of(world_.servers, has_ended); },
         [] { return "a server has not stopped at SIGTERM"; });
+  JudgeHistory();
+}
+
+void Director::JudgeHistory() {
   operator_.Add({"judge", [this] {
                    deployment_.Judge();
                    return Status::Ok();

@@ -6,6 +6,7 @@
 //   3. The faults end. The operator finishes, and every voter must get ready (tag STUCK).
 //      With two versions of the machine, all servers are upgraded by now.
 //   4. The clients end, the servers compare their states and stop, and the history is judged.
+//      A sole voter may have its log damaged instead, and then need not serve again.
 #pragma once
 
 #include <functional>
@@ -40,7 +41,11 @@ class Director {
   void Outlive();
   void BringOldHostsBack();
   void AwaitUpgrade();
+  void DamageSoleVoter();
+  // Until each client and subscriber has been served again.
+  void AwaitClients();
   void Close();
+  void JudgeHistory();
   void JudgeDifference();
 
   // Lets the world run for a moment.

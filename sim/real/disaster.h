@@ -35,6 +35,10 @@ struct Disaster {
   std::string folder{};  // with the files that are restored
   // The operator makes an empty cluster without waiting for the sessions of the old one to end.
   bool is_hurried = false;
+  // The new instance begins as the lost one did, so lockd's operator uses its cluster file again.
+  bool reuses_cluster_file = false;
+  // By how much the operator's clock is ahead, from which hosts get a group's epoch.
+  Duration operator_ahead{};
 };
 
 }  // namespace paxos::sim::real

@@ -17,6 +17,15 @@ using enum Disaster::Remedy;
 constexpr Duration kClockErrorMax = seconds{1};
 constexpr Duration kOutageMin = 2 * kClockErrorMax + seconds{1};
 
+// A restore refuses an earlier epoch that is a minute ahead of the operator's clock.
+constexpr Duration kAheadMax = seconds{55};
+
+// Both instances are empty at first, or have the same backup.
+bool BeginsAlike(const Disaster* last, const Disaster& next) {
+  if (last == nullptr || last->remedy == kAnew) return next.remedy == kAnew;
+  return next.remedy == kRestore && next.folder == last->folder;
+}
+
 Duration DayOf(const os::Machine& machine) {
   return machine.clock.Read(World::now()).time_since_epoch() + machine.epoch -
          World::now().time_since_epoch();
@@ -70,12 +79,22 @@ Disaster Disasters::Draw(Random& random) const {
                     .struck = World::now(),
                     .settled = availability_.settled_until(),
                     .backup = backups_.back()};
+  // If an epoch is ahead of the clocks, only a host that knows of it can make the next one higher.
+  const bool needs_survivor = std::ranges::any_of(
+      world_.disasters, [](const Disaster& each) { return each.operator_ahead > Duration{}; });
+  if (needs_survivor && random.Chance(1, 3)) disaster.remedy = kAnew;
+  // Only a host that starts again salvages its replicas by itself.
+  const bool keeps_one = needs_survivor || (disaster.remedy == kSalvage &&
+                                            deployment_.CanKeepSurvivor() && random.Chance(1, 2));
   // Disks may also be left of a majority whose machines are gone.
-  const std::size_t survivors =
-      disaster.remedy == kSalvage ? random.Between(1, 3) : random.Below(2);
+  const std::size_t drawn = disaster.remedy == kSalvage ? random.Between(1, 3) : random.Below(2);
+  const std::size_t survivors = keeps_one ? 1 : drawn;
   while (disaster.survivors.count() < survivors)
     disaster.survivors.set(random.Below(world_.servers.size()));
-  disaster.keeps_survivor = survivors == 1 && deployment_.CanKeepSurvivor() && random.Chance(2, 3);
+  disaster.keeps_survivor =
+      survivors == 1 && deployment_.CanKeepSurvivor() && (keeps_one || random.Chance(2, 3));
+  if (deployment_.CanKeepSurvivor() && !needs_survivor && random.Chance(1, 2))
+    disaster.operator_ahead = DurationBetween(random, kAheadMax / 2, kAheadMax);
   disaster.is_hurried = disaster.remedy == kAnew && random.Chance(1, 2);
   if (disaster.remedy == kRestore) {
     const Disaster* const last = world_.origin();
@@ -85,6 +104,7 @@ Disaster Disasters::Draw(Random& random) const {
   disaster.folder = disaster.remedy == kSalvage
                         ? "../tmp/salvaged" + std::to_string(disaster.instance)
                         : disaster.backup.folder;
+  disaster.reuses_cluster_file = BeginsAlike(world_.origin(), disaster) && random.Chance(2, 3);
   return disaster;
 }
 
@@ -105,6 +125,11 @@ void Disasters::Strike(Random random) {
   }
   injector_.EndAll();
   SetClocks(random);
+  if (disaster.operator_ahead > Duration{}) {
+    World::Say("the operator's clock is ahead");
+    operator_.machine().epoch += disaster.operator_ahead;
+    world_.Hit(RealMark::kOperatorAhead);
+  }
   const Time over = World::now() + DurationBetween(random, kOutageMin, 2 * kOutageMin);
   const auto rescue = [this, disaster, over] {
     std::this_thread::sleep_for(over - World::now());

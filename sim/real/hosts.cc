@@ -18,14 +18,19 @@ ino_t InodeOf(const std::string& path) {
   return ::stat(path.c_str(), &facts) == 0 ? facts.st_ino : 0;
 }
 
+// A host more than a group has voters lets replicas move.
+std::size_t DrawServers(const World& world, Random& random) {
+  const bool has_spare = random.Chance(2, 3) && world.plan.classes.Has(FaultClass::kMembers);
+  return world.voters() + (has_spare && !world.has_sole_voter ? 1 : 0);
+}
+
 }  // namespace
 
 using service::AdminClient;
 
 Hosts::Hosts(World& world, MachineTest<> test, Random random, std::size_t servers)
     : MachineDeployment(world, std::move(test), random.Between(1, 3)),
-      servers_(std::max<std::size_t>(
-          servers, random.Chance(2, 3) && world.plan.classes.Has(FaultClass::kMembers) ? 4 : 3)),
+      servers_(std::max(servers, DrawServers(world, random))),
       has_journal_(random.Chance(2, 3)),
       switches_journal_(random.Chance(1, 8)) {}
 
@@ -73,7 +78,9 @@ AdminClient::Names Hosts::Names() const {
 }
 
 Status Hosts::Found() const {
-  return AsAdmin([this](AdminClient& admin) { return StatusOf(admin.Create(Names())); });
+  return AsAdmin([this](AdminClient& admin) {
+    return StatusOf(admin.Create(Names(), {.replicas = world_.voters()}));
+  });
 }
 
 // A host that has kept its disk knows the groups. So they must be deleted before they can be

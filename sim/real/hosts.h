@@ -12,7 +12,7 @@ namespace paxos::sim::real {
 
 class Hosts : public MachineDeployment {
  public:
-  // `servers` 0: three or four.
+  // `servers` 0: as many as a group has voters, or one more.
   Hosts(World& world, MachineTest<> test, Random random, std::size_t servers = 0);
 
   [[nodiscard]] std::size_t servers() const override { return servers_; }

@@ -21,11 +21,11 @@ void ClientJudge::OnServed() {
   if (!before || before == used_) return;
   const Disaster& origin = *world_.origin();
   const bool was_told = std::exchange(was_told_, false);
-  if (origin.remedy != Disaster::Remedy::kAnew || (origin.keeps_survivor && was_told))
+  if (was_told && (origin.remedy != Disaster::Remedy::kAnew || origin.keeps_survivor))
     return world_.Hit(RealMark::kClientWentOn);
   world_.Fail("OUTLIVED",
-              fmt::format("a client that has used instance {} is served by instance {}, which was "
-                          "made anew, {} an error has told it of another cluster",
+              fmt::format("a client that has used instance {} is served by instance {}, {} an "
+                          "error has told it of another cluster",
                           *before, *used_, was_told ? "although" : "before"));
 }
 

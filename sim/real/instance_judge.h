@@ -1,8 +1,9 @@
 // The judge of what outlives an instance of a cluster (disaster.h).
 //
 //   FENCE     A lock's token or a leader's fence is not above all those of earlier instances.
-//   OUTLIVED  A client that has used an earlier instance is served by a cluster that was made anew.
-//             If the operator has deleted the group first, that may happen after an error. Or a
+//   OUTLIVED  A client that has used an earlier instance is served by a later one. If the operator
+//             has restored the group, or has deleted it first, that may happen after a request has
+//             failed with kForeign. The end of a subscription does not count as that error. Or a
 //             client is told of another cluster, although there has been none.
 //
 // A client must be told of the new cluster within 5 s. It may take the client's time-out if a
@@ -41,7 +42,7 @@ class ClientJudge {
   void OnServed();
   // An error has said that the cluster is another one.
   void OnToldOfAnother(const Status& error);
-  void OnToldOfOldPosition() { was_told_ = true; }
+  [[nodiscard]] bool WasServed() const { return used_.has_value(); }
 
  private:
   World& world_;

@@ -21,8 +21,8 @@ class LastingClient {
   service::Client* Get();
   // Of each request.
   void OnEnd(const Status& status);
-  // A subscription has ended for good, which is how a subscriber hears of another cluster.
-  void OnBrokenOff() { judge_->OnToldOfOldPosition(); }
+  // Whether the present client has been served by any instance.
+  [[nodiscard]] bool WasServed() const { return judge_->WasServed(); }
   [[nodiscard]] bool IsRenamed() const { return options_().cluster != cluster_; }
 
  private:

@@ -19,7 +19,6 @@
 namespace paxos::sim::real {
 namespace {
 
-constexpr std::size_t kVoters = 3;
 constexpr std::size_t kSubscribingClients = 2;
 
 }  // namespace
@@ -173,12 +172,15 @@ void MachineDeployment::KeepAsking(const ClientPace& pace, LastingClient& client
   for (Random random = DrawsOfProcess(pace.group); !world_.is_closing; pace.Rest(random)) {
     service::Client* const connected = client.Get();
     if (connected == nullptr) return;
+    if (!client.WasServed()) pace.OnNewClient();
     const auto burst = static_cast<std::ptrdiff_t>(random.Chance(1, 8) ? random.Between(2, 8) : 1);
     const auto under_way = std::make_shared<std::latch>(burst);
     const auto on_end = [=, &client](bool is_question, const Status& status, bool is_served) {
       client.OnEnd(status);
-      // News of another cluster is an answer too, and ClientJudge checks that it is true.
-      if (is_served || status.code() == ErrorCode::kForeign) pace.OnAnswer(is_question);
+      if (status.code() == ErrorCode::kForeign)
+        pace.OnToldOfAnother(is_question);
+      else if (is_served)
+        pace.OnAnswer(is_question);
       under_way->count_down();
     };
     for (std::ptrdiff_t i = 0; i < burst; ++i) {
@@ -264,9 +266,9 @@ Status MachineDeployment::CheckReady(const service::Survey& survey) const {
   }
   for (std::size_t i = 0; i < groups(); ++i) {
     const auto group = survey.groups.find(NameOf(i));
-    if (group == survey.groups.end() || group->second.ready_voters != kVoters ||
-        group->second.members.members.size() != kVoters)
-      return {ErrorCode::kUnavailable, NameOf(i) + " does not have three ready voters"};
+    if (group == survey.groups.end() || group->second.ready_voters != world_.voters() ||
+        group->second.members.members.size() != world_.voters())
+      return {ErrorCode::kUnavailable, NameOf(i) + " lacks a ready voter, or has too many members"};
   }
   return Status::Ok();
 }

@@ -42,9 +42,13 @@ enum class RealMark : std::uint8_t {
   kClientWentOn,
   kOldPosition,
   kOldGrantChecked,
+  kClusterFileReused,
+  kOperatorAhead,
+  kSalvagedOnHost,
+  kSoleVoterRefused,
 };
 
-inline constexpr std::array<NamedMark<RealMark>, 33> kRealMarks = {{
+inline constexpr std::array<NamedMark<RealMark>, 37> kRealMarks = {{
     {RealMark::kTornWrite, {"torn-write", "a power loss tore a write"}},
     {RealMark::kCrashAtDiskCall, {"crash-at-disk-call", "a server crashed between two disk calls"}},
     {RealMark::kCrashAtStart, {"crash-at-start", "a server crashed amid its first messages"}},
@@ -78,6 +82,10 @@ inline constexpr std::array<NamedMark<RealMark>, 33> kRealMarks = {{
     {RealMark::kClientWentOn, {"client-went-on", "a client went on in a later instance"}},
     {RealMark::kOldPosition, {"old-position", "a subscriber resumed in a later instance"}},
     {RealMark::kOldGrantChecked, {"old-grant-checked", "a later instance checked an old token"}},
+    {RealMark::kClusterFileReused, {"cluster-file-reused", "a cluster file founded two instances"}},
+    {RealMark::kOperatorAhead, {"operator-ahead", "the operator's clock was ahead at a founding"}},
+    {RealMark::kSalvagedOnHost, {"salvaged-on-host", "a restore took a running host's replica"}},
+    {RealMark::kSoleVoterRefused, {"sole-voter-refused", "a sole voter refused its damaged log"}},
 }};
 static_assert(IsInOrder(kRealMarks));
 

@@ -20,6 +20,7 @@ class Operator {
   // Kills the command that runs at that time.
   void InterruptAt(Time when) { interrupts_at_ = when; }
 
+  [[nodiscard]] os::Machine& machine() const { return machine_; }
   [[nodiscard]] bool IsIdle() const { return commands_.empty() && !HasBusyColleague(); }
   // The command under way, and what it has said last.
   [[nodiscard]] std::string Describe() const;

@@ -21,7 +21,7 @@ class Services final : public MachineDeployment {
  public:
   Services(World& world, MachineTest<> test) : MachineDeployment(world, std::move(test), 1) {}
 
-  [[nodiscard]] std::size_t servers() const override { return 3; }
+  [[nodiscard]] std::size_t servers() const override { return world_.voters(); }
 
   Status Prepare() const override { return IssueAll(""); }
 

@@ -40,10 +40,8 @@ void Subscriber::Follow(LastingClient& client, Time until) {
       continue;
     }
     const ErrorCode code = event.error().code();
-    if (code != ErrorCode::kTimeout && code != ErrorCode::kOverloaded) {
-      OnBrokenOff(event.error());
-      return client.OnBrokenOff();
-    }
+    if (code != ErrorCode::kTimeout && code != ErrorCode::kOverloaded)
+      return OnBrokenOff(event.error());
     if (client.IsRenamed()) return;
   }
 }

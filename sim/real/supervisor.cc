@@ -83,6 +83,8 @@ Supervisor::Supervisor(World& world, const Deployment& deployment)
 // All kinds of servers log these words. One that lacks a sync heals from its peers, so only its log
 // tells.
 void Supervisor::OnLine(const os::Process& process) {
+  if (process.last_line.contains("is restored from the replica on host"))
+    world_.Hit(RealMark::kSalvagedOnHost);
   const auto server = std::ranges::find(world_.servers, process.machine, &Server::machine);
   if (server == world_.servers.end()) return;
   if (process.last_line.find("leading in ballot") != std::string::npos) {
@@ -139,7 +141,8 @@ void Supervisor::OnEnded(Server& server, const os::Process& process) {
   if (!CheckNoCrash(world_, process)) return;
   server.starts_at = World::now() + DurationBetween(random_, milliseconds{100}, seconds{2});
   if (server.is_damaged) {
-    if (++server.failed_starts >= kFailedStartsMax && server.disk != Server::Disk::kNew)
+    if (++server.failed_starts >= kFailedStartsMax && server.disk != Server::Disk::kNew &&
+        !world_.has_sole_voter)
       ReplaceDisk(server);
   } else if (MayEndFor(server, process.last_line)) {
     world_.Hit(RealMark::kEndedByDisk);

@@ -78,6 +78,8 @@ struct Server : Unit {
 struct Waits {
   std::optional<Time> call{};
   std::optional<Time> question{};
+  // The instance that served it last, until an error tells of another or the client is new.
+  std::optional<std::size_t> trusted{};
 
   [[nodiscard]] std::optional<Time> Longest() const {
     return call && question ? std::min(call, question) : call ? call : question;
@@ -129,6 +131,8 @@ struct World {
   [[nodiscard]] std::string InGroup(std::size_t group) const;
   // The addresses for clients of all servers, with commas.
   [[nodiscard]] std::string Endpoints() const;
+  // That each group is founded with.
+  [[nodiscard]] std::size_t voters() const { return has_sole_voter ? 1 : 3; }
   // The number of the newest instance, whose founders may be starting.
   [[nodiscard]] std::size_t instance() const { return disasters.size(); }
   // What has led to it. Null for the first.
@@ -148,6 +152,7 @@ struct World {
   bool is_level_held = false;
   std::size_t voters_min = 3;      // that a group has had
   std::string difference;          // between the versions
+  bool has_sole_voter = false;     // set it before the deployment is made
   bool has_disasters = false;      // set it before the deployment is made
   std::deque<Disaster> disasters;  // that the cluster has outlived
   int fleet_losses = 0;            // the workload `fleet` restores groups within one instance

@@ -25,6 +25,25 @@ void LockInstances::OnGranted(lockservice::Session& session, std::size_t instanc
   tokens_.OnGiven(instance, "the token", token.value());
   Write(session, instance, "value/" + std::to_string(instance) + "/" + ShortText(token));
   TakeLease(session, instance);
+  Watch(session);
+}
+
+// A read needs no session, so it is the newest instance that answers.
+void LockInstances::Watch(lockservice::Observer& observer) {
+  const std::optional<Watched> from = watched_;
+  const EventPosition after = from ? from->position : EventPosition{};
+  const auto page = observer.ReadAs<lockservice::EventPage>(
+      lockservice::ReadEvents{.is_prefix = true, .after = after});
+  // A log that keeps no events yet leaves the watcher where it is.
+  if (!page || (page->through == after && !page->compacted)) return;
+  watched_ = {page->through, world_.instance()};
+  if (!from) return;
+  const bool is_old = from->instance != world_.instance();
+  if (is_old) world_.Hit(RealMark::kOldPosition);
+  if (page->compacted == is_old) return;
+  world_.Fail("EVENTS", "a watcher with a position of instance " + std::to_string(from->instance) +
+                            " is " + (is_old ? "not " : "") + "told by instance " +
+                            std::to_string(world_.instance()) + " that events are forgotten");
 }
 
 void LockInstances::Write(lockservice::Session& session, std::size_t instance,

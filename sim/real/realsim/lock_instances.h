@@ -2,10 +2,13 @@
 // (instance_judge.h), a run fails with:
 //
 //   OUTLIVED  A grant of an earlier instance is renewed, or is said to be valid.
+//   EVENTS    A watcher goes on from a position of an earlier instance, and is not told that events
+//             are forgotten. Or it is told so at a position of the same instance.
 //   FORGOT    A value is missing that the backup or the survivors must have.
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,7 +39,12 @@ class LockInstances {
     lockservice::Token token{};
     std::size_t instance = 0;
   };
+  struct Watched {
+    EventPosition position{};
+    std::size_t instance = 0;
+  };
 
+  void Watch(lockservice::Observer& observer);
   void Write(lockservice::Session& session, std::size_t instance, const std::string& name);
   void TakeLease(lockservice::Session& session, std::size_t instance);
   void TryOld(lockservice::Session& session, const Lease& old);
@@ -45,6 +53,7 @@ class LockInstances {
   FenceJudge tokens_;
   std::vector<Value> values_;  // that the cluster has
   std::vector<Lease> leases_;
+  std::optional<Watched> watched_;  // how far the clients together have read the events
 };
 
 }  // namespace paxos::sim::real

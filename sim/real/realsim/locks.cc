@@ -41,6 +41,13 @@ std::string ClusterFileOf(std::size_t instance) {
   return "../tmp/cluster" + std::to_string(instance) + ".json";
 }
 
+// The instance for which the cluster file of the newest one was made.
+std::size_t InstanceOfClusterFile(const World& world) {
+  std::size_t instance = world.instance();
+  while (instance > 0 && world.disasters[instance - 1].reuses_cluster_file) --instance;
+  return instance;
+}
+
 std::string BackupIn(const std::string& folder) { return folder + "/locks.backup"; }
 
 [[noreturn]] void BeLockd(Words words) {
@@ -101,7 +108,7 @@ class LockServers final : public Deployment {
  public:
   explicit LockServers(World& world) : world_(world) {}
 
-  [[nodiscard]] std::size_t servers() const override { return 3; }
+  [[nodiscard]] std::size_t servers() const override { return world_.voters(); }
   [[nodiscard]] std::size_t groups() const override { return kLocks; }
   [[nodiscard]] History history() const override { return history_; }
 
@@ -110,7 +117,7 @@ class LockServers final : public Deployment {
 
   [[nodiscard]] int Serve(Server& server) const override {
     if (server.disk == Server::Disk::kFirst) {
-      if (!InstallClusterFile(world_.instance()))
+      if (!InstallClusterFile(InstanceOfClusterFile(world_)))
         return ExitCodeOf({ErrorCode::kIo, "no cluster file"});
       const int made = RunCommand(WordsForFirstDisk(server));
       if (made != 0 && made != static_cast<int>(locks::ExitCode::kConflict)) return made;
@@ -220,6 +227,10 @@ class LockServers final : public Deployment {
   }
 
   Status PrepareAgain(const Disaster& disaster) const override {
+    if (disaster.reuses_cluster_file) {
+      world_.Hit(RealMark::kClusterFileReused);
+      return Status::Ok();
+    }
     if (disaster.remedy == Disaster::Remedy::kAnew)
       return MakeClusterFile(disaster.instance + 1, {});
     return MakeClusterFile(disaster.instance + 1, {"--from", BackupIn(disaster.folder)});

@@ -24,13 +24,22 @@ int main(int argc, char** argv) {
     return (has_hosts ? MakeHosts : MakeServices)(world, banks::DrawUpgrade(world.plan.chance));
   });
   versions.percent = 10;
-  WorkloadKind disasters = RealKind("disasters", [](World& world) {
-    world.has_disasters = true;
+  const auto any_program = [](World& world) {
     const std::uint64_t kind = world.plan.chance.Of(Subject::kShare, 1).Below(3);
     if (kind == 0) return MakeLockServers(world);
     return (kind == 1 ? MakeHosts : MakeServices)(world, DrawLedger(world.plan));
+  };
+  WorkloadKind disasters = RealKind("disasters", [any_program](World& world) {
+    world.has_disasters = true;
+    return any_program(world);
   });
   disasters.percent = 10;
-  return RunCommandLine(Workloads("realsim", {hosts, services, locks, fleet, versions, disasters}),
-                        {argv + 1, argv + argc});
+  WorkloadKind sole = RealKind("sole", [any_program](World& world) {
+    world.has_sole_voter = true;
+    return any_program(world);
+  });
+  sole.percent = 5;
+  return RunCommandLine(
+      Workloads("realsim", {hosts, services, locks, fleet, versions, disasters, sole}),
+      {argv + 1, argv + argc});
 }
