@@ -23,7 +23,6 @@ paxos::Result<SavedState> Read(const paxos::storage::detail::BackupFile& file) {
   durable->GoOnFrom(locks.last_token());
   durable->CopyDurable(locks, saved.snapshot.position.last_index);
   saved.durable = durable;
-  saved.first_token = locks.first_token();
   return saved;
 }
 

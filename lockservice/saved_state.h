@@ -17,7 +17,6 @@ struct SavedState {
   std::chrono::milliseconds longest_ttl{};  // of its sessions and leases; 0 if it has none
   // What outlasts sessions, and so goes on in a restored cluster. Never null.
   std::shared_ptr<const LockTable> durable = std::make_shared<LockTable>(LockTableOptions{});
-  Token first_token{};  // of its cluster, as LockTable::first_token
 
   // For ClusterFile::backup; 0 if nothing is durable.
   [[nodiscard]] std::uint64_t id() const;

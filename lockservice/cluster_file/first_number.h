@@ -18,15 +18,4 @@ std::uint64_t ClockAsNumber();
 // backup may be restored twice.
 std::uint64_t FirstNumberOf(const ClusterFile& file, std::uint64_t clock);
 
-// The first number of a restored cluster is odd, and that of any other is even. So each member
-// knows how its cluster began, also one that has joined later, and so does each backup.
-enum class Beginning : std::uint8_t { kEmpty, kRestored };
-constexpr Beginning BeginningOf(std::uint64_t first) {
-  return first % 2 == 1 ? Beginning::kRestored : Beginning::kEmpty;
-}
-// `first` or the next number.
-constexpr std::uint64_t MarkedAs(Beginning beginning, std::uint64_t first) {
-  return BeginningOf(first) == beginning ? first : first + 1;
-}
-
 }  // namespace lockservice

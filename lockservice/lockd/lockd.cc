@@ -195,8 +195,7 @@ Exit codes: those of lockd (lockd --help); 75 if it is too early.
       ->check(WhyNoFile);
   restore
       ->add_option("--stopped-for", flags.stopped_for_ms,
-                   "How long ago the last server of the old cluster stopped, such as 10m. A time "
-                   "that the backup disproves is refused")
+                   "How long ago the last server of the old cluster stopped, such as 10m")
       ->required()
       ->transform(InMilliseconds);
   restore

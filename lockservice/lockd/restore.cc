@@ -2,13 +2,11 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <optional>
 #include <string>
 #include <utility>
 
 #include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/cluster_file/first_number.h"
-#include "lockservice/lockd/directory/notes.h"
 #include "lockservice/lockd/directory/serial.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/new_disk.h"
@@ -32,36 +30,11 @@ std::string InWords(std::chrono::seconds time) {
   return std::to_string(std::chrono::ceil<std::chrono::minutes>(time).count()) + " min";
 }
 
-// How long ago the backup's cluster still ran. It began at the time of day in its first token, and
-// log time runs no faster than the clock [T1]. None: the cluster has no such token, it went on from
-// the log time of an earlier one, or the clocks disagree.
-std::optional<std::chrono::seconds> AgeOf(const SavedState& backup) {
-  using std::chrono::microseconds;
-  const std::uint64_t first = backup.first_token.value();
-  if (first % kTokensPerEpoch == 0 || BeginningOf(first) == Beginning::kRestored)
-    return std::nullopt;
-  const paxos::Duration run = backup.snapshot.position.log_time - paxos::LogTime{};
-  const microseconds age =
-      microseconds{ClockAsNumber()} - microseconds{first} - std::chrono::floor<microseconds>(run);
-  if (age < microseconds{}) return std::nullopt;
-  return std::chrono::floor<std::chrono::seconds>(age);
-}
-
 // A client of the old cluster may believe that it holds a lock until its session would have ended.
-Status CheckNobodyBelieves(const RestoreFlags& flags, const SavedState& backup) {
-  constexpr std::chrono::minutes kClockErrorMax{5};
+Status CheckNobodyBelieves(const RestoreFlags& flags) {
   const paxos::Duration safe =
       paxos::SessionTableOptions{}.drift.Lengthen(milliseconds{flags.longest_ttl_ms});
   const paxos::Duration stopped{milliseconds{flags.stopped_for_ms}};
-  const std::optional<std::chrono::seconds> age = AgeOf(backup);
-  if (age && *age + kClockErrorMax < std::min(stopped, safe)) {
-    return {ErrorCode::kUnavailable,
-            "--stopped-for cannot be right: the backup shows that the old cluster ran " +
-                InWords(*age) +
-                " ago, so its clients may still believe that they hold locks. Wait until the "
-                "longest TTL has passed since its last server stopped. If you know that TTL, "
-                "--longest-ttl shortens the wait"};
-  }
   if (stopped >= safe) return Status::Ok();
   return {ErrorCode::kUnavailable,
           "clients of the old cluster may still believe that they hold locks, for " +
@@ -125,9 +98,9 @@ std::string FirstState(const ClusterFile& file, const SavedState& backup) {
 
 Status MakeDirectory(const RestoreFlags& flags, const NewDisk& plan, const SavedState& backup) {
   return MakeNotedDisk(flags.cluster_file, plan, flags.directory, [&](const std::string& draft) {
-    Status noted = NoteRestored(draft);
-    if (noted.ok() && !flags.backup.empty())
-      noted = paxos::service::detail::NoteAncestor(draft, backup.snapshot);
+    Status noted = flags.backup.empty()
+                       ? Status::Ok()
+                       : paxos::service::detail::NoteAncestor(draft, backup.snapshot);
     if (!noted.ok() || !plan.file.BeginsWithSnapshot()) return noted;
     const std::string state = FirstState(plan.file, backup);
     const SnapshotInfo first = Describe(FirstSnapshot(plan.file, backup), state);
@@ -152,7 +125,7 @@ ExitCode Restore(const RestoreFlags& flags) {
   if (Status unfit = CheckBackup(flags, *backup, plan->file); !unfit.ok()) return Complain(unfit);
   if (Status other = CheckIsTheNamedBackup(*backup, plan->file); !other.ok())
     return Complain(other);
-  if (Status late = CheckNobodyBelieves(flags, *backup); !late.ok()) return Complain(late);
+  if (Status late = CheckNobodyBelieves(flags); !late.ok()) return Complain(late);
   const Status is_first = CheckIsFirstDisk(flags.cluster_file, *plan, flags.directory);
   if (!is_first.ok() && !flags.again) return Complain(is_first);
   if (Status made = MakeDirectory(flags, *plan, *backup); !made.ok()) return Complain(made);

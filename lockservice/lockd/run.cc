@@ -63,10 +63,8 @@ ServerOptions OptionsOf(const RunPlan& plan, const ServeFlags& flags) {
   for (const ClusterNode& node : plan.nodes)
     options.nodes[node.id] = ServerIdentity{node.name, ShortText(node.client)};
   if (plan.founding && !plan.founding->BeginsAtItsEpoch()) {
-    const Beginning beginning =
-        IsNotedAsRestored(plan.directory) ? Beginning::kRestored : Beginning::kEmpty;
-    options.first_index = [file = *plan.founding, beginning] {
-      return paxos::CommandIndex{MarkedAs(beginning, FirstNumberOf(file, ClockAsNumber()))};
+    options.first_index = [file = *plan.founding] {
+      return paxos::CommandIndex{FirstNumberOf(file, ClockAsNumber())};
     };
     options.may_have_older_founders = plan.founding->made == 0;
   }

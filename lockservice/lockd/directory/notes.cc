@@ -13,10 +13,10 @@ namespace lockservice {
 using paxos::Status;
 
 bool IsPartOfDisk(const std::string& name) {
-  constexpr std::array<std::string_view, 18> kParts{
-      "identity",    "members", "anchor",    "db",        "moved",    "snapshots",
-      "joined.json", "removed", "condemned", "witnessed", "serial",   "doubt",
-      "differs",     "forked",  "making",    "running",   "ancestor", "restored"};
+  constexpr std::array<std::string_view, 17> kParts{
+      "identity",    "members", "anchor",    "db",        "moved",   "snapshots",
+      "joined.json", "removed", "condemned", "witnessed", "serial",  "doubt",
+      "differs",     "forked",  "making",    "running",   "ancestor"};
   std::string_view whole = name;
   if (whole.ends_with(".new")) whole.remove_suffix(4);
   return std::ranges::find(kParts, whole) != kParts.end();
@@ -36,14 +36,6 @@ Status NoteRemoved(const std::string& directory) {
 
 bool IsNotedAsRemoved(const std::string& directory) {
   return paxos::storage::Exists(directory + "/removed").value_or(false);
-}
-
-Status NoteRestored(const std::string& directory) {
-  return WriteNote(directory + "/restored", "This cluster takes the place of a lost one.\n");
-}
-
-bool IsNotedAsRestored(const std::string& directory) {
-  return paxos::storage::Exists(directory + "/restored").value_or(true);
 }
 
 Status NoteAddresses(const std::string& directory, const ClusterNode& self) {

@@ -3,7 +3,6 @@
 //   joined.json   of a server that joined: what it goes by (cluster_file/join_file.h)
 //   moved         where it listens, once the log has changed its addresses
 //   removed       the cluster has removed it. It may have heard so from a peer, and not in its log
-//   restored      `lockd restore` has made it, with or without a backup
 //   serial        a number that tells this disk from another one of the same node (serial.h)
 //   witnessed     what was seen of the disks of the other servers (storage/witness.h)
 //   joining/      `lockd join` is making a new disk (members/join_directory.h)
@@ -33,9 +32,6 @@ paxos::Status WriteNote(const std::string& path, const std::string& text);
 
 paxos::Status NoteRemoved(const std::string& directory);
 bool IsNotedAsRemoved(const std::string& directory);
-
-paxos::Status NoteRestored(const std::string& directory);
-bool IsNotedAsRestored(const std::string& directory);
 
 paxos::Status NoteAddresses(const std::string& directory, const ClusterNode& self);
 // `self` with the addresses that were noted, if any were.

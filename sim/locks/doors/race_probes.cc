@@ -4,7 +4,6 @@
 
 #include <map>
 
-#include "lockservice/cluster_file/first_number.h"
 #include "sim/locks/doors/calling_probe.h"
 #include "sim/locks/doors/redis.h"
 
@@ -57,7 +56,6 @@ return redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', 2000))";
 
 // [INV-38] A script takes a lock and draws a fencing number in one commit, so the nth grant gets
 // the number n. Two locks share the counter, so some scripts race for the counter alone.
-// [S24] In a restored cluster, the numbers go on from a hundredth of its first token.
 class FenceProbe final : public DoorProbe {
  public:
   explicit FenceProbe(const Setting& setting) : DoorProbe(setting, DoorPort::kRedis) {}
@@ -78,9 +76,7 @@ return redis.call('incr', KEYS[2]))";
   void OnGranted(const std::string& name, const lockservice::Holder& holder) override {
     if (!name.starts_with("fenced-")) return;
     ++grants_;
-    const std::uint64_t first = spec().opening().value();
-    const bool is_restored = lockservice::BeginningOf(first) == lockservice::Beginning::kRestored;
-    if (holder.note == note_) number_ = grants_ + (is_restored ? first / 100 : 0);
+    if (holder.note == note_) number_ = grants_;
   }
 
   std::size_t Hear(std::string_view bytes, std::size_t /*connection*/) override {

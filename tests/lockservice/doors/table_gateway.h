@@ -40,11 +40,6 @@ class TableGateway final : public Gateway, public Overview {
     Hear(table.OnTick({++index_, now_, levels}));
     Deliver();
   }
-  // The first command of a new log (S24).
-  void OpenAt(paxos::CommandIndex first) {
-    index_ = first;
-    table.BeforeCommand({index_, now_, levels});
-  }
   // As a native client with session 1 would. None: it waits, and nobody hears of its grant.
   std::optional<OperationReply> Native(const Operation& operation) {
     const auto reply = Apply(paxos::SessionId{1}, ++last_id_, operation);

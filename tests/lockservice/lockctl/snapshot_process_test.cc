@@ -93,12 +93,7 @@ TEST_F(BackupTest, ANewClusterGoesOnWithHigherTokens) {
   EXPECT_EQ(restore("30s", "1h").exit_code, 78);  // the backup knows better
   const Ended too_soon = restore("10m", "1m");
   EXPECT_EQ(too_soon.exit_code, 75) << too_soon.err;
-  const Ended disproved = restore("10m", "11m");
-  EXPECT_EQ(disproved.exit_code, 75);
-  EXPECT_TRUE(disproved.err.contains("the backup shows")) << disproved.err;
-  const Ended restored =
-      Lockd({"restore", "--cluster", cluster, "--name", "n1", "--dir", data, "--from", file(),
-             "--longest-ttl", "1m", "--abandon-longer-ttls", "--stopped-for", "2m"});
+  const Ended restored = restore("10m", "11m");
   ASSERT_EQ(restored.exit_code, 0) << restored.err;
 
   const auto server = Start(LOCKD_PATH, {"run", "--cluster", cluster, "--dir", data});
@@ -124,7 +119,7 @@ TEST_F(BackupTest, S24_ValuesAndDurableLocksGoOnFromTheOneBackupThatTheClusterFi
   Lockd({"genesis", "--epoch", "1", "--out", dir() / "named", "--node", node, "--from", file()});
   const auto restore = [&](const char* cluster, const std::string& backup) {
     return Lockd({"restore", "--cluster", dir() / cluster, "--name", "n1", "--dir", dir() / "new",
-                  "--from", backup, "--longest-ttl", "1m", "--stopped-for", "2m"});
+                  "--from", backup, "--stopped-for", "2d"});
   };
   EXPECT_EQ(restore("unnamed", file()).exit_code, 78);
   EXPECT_EQ(restore("named", dir() / "older").exit_code, 78);

@@ -142,23 +142,17 @@ bool ScriptKeys::HoldsAny() const {
   return std::ranges::any_of(used_, std::bind_front(&ScriptKeys::Holds, this));
 }
 
-bool ScriptKeys::IsNewLock(const std::string& name) const {
-  const Rehearsal::Lock& lock = LockOf(name);
-  return lock.form != Form::kCompanion && lock.view.holder && lock.view.holder->token == Token{};
-}
-
-paxos::LogTime ScriptKeys::EndOf(const std::string& name) const {
-  return LockOf(name).view.lease.value_or(LeaseFacts{}).deadline.value_or(paxos::LogTime::max());
-}
-
 // It would count anew if it ended with its client's session, or by a break.
 bool ScriptKeys::IsCounter(const std::string& name) const {
   const Rehearsal::Lock& lock = LockOf(name);
+  const auto end_of = [this](const std::string& each) {
+    return LockOf(each).view.lease.value_or(LeaseFacts{}).deadline.value_or(paxos::LogTime::max());
+  };
   const auto number = lock.view.holder ? IntegerOf(lock.view.holder->note) : std::nullopt;
   return lock.form == Form::kPlain && number &&
          (number <= 1 || std::ranges::count(call_.argv, lock.view.holder->note) == 0) &&
          std::ranges::any_of(used_, [&](const std::string& other) {
-           return Holds(other) && EndOf(other) < EndOf(name);
+           return Holds(other) && end_of(other) < end_of(name);
          });
 }
 
@@ -262,6 +256,10 @@ paxos::Result<std::int64_t> ScriptKeys::Add(const std::string& name, std::int64_
   if (stored != nullptr && lockservice::detail::MayBecomeCompanion(*stored))
     rehearsal_.Put({name, stored->bytes});
   std::optional<std::int64_t> sum = view.holder ? IntegerOf(view.holder->note) : 0;
+  // [S24] The first token is a time in microseconds, so this floor gains 10,000 a second. It has 14
+  // digits, which Lua still writes exactly.
+  if (sum && amount > 0 && name.ends_with(":fencing_token"))
+    sum = std::max(*sum, static_cast<std::int64_t>(client_.gateway().feed().first.value() / 100));
   if (!sum || __builtin_add_overflow(*sum, amount, &*sum))
     return Wrong("value is not an integer or out of range");
   const std::string value = std::to_string(*sum);
@@ -322,42 +320,6 @@ paxos::Status ScriptKeys::End() {
   return StoresData(
       "uses no lock, and makes a key by INCR, without looking whether it is free, or without NX "
       "and without a TTL");
-}
-
-// ---- counters that give fencing tokens ------------------------------------------------------
-
-paxos::Status ScriptKeys::Preset(const Count& count) {
-  if (paxos::Status may = Admit(count.name, Right::kTake); !may.ok()) return may;
-  const Rehearsal::Lock& lock = LockOf(count.name);
-  const std::string value = std::to_string(count.number);
-  if (lock.view.is_free || lock.form == Form::kCompanion) {
-    rehearsal_.Put({count.name, value, lock.view.is_free ? Ttl{count.ttl} : Ttl{}});
-    return paxos::Status::Ok();
-  }
-  if (lock.form != Form::kPlain || !rehearsal_.CanRewrite(count.name)) return CannotChange();
-  rehearsal_.Rewrite({count.name, value});
-  return paxos::Status::Ok();
-}
-
-std::vector<ScriptKeys::Count> ScriptKeys::CountsBesideNewLock() const {
-  std::vector<Count> counts;
-  for (const std::string& name : used_) {
-    const std::optional<Holder>& holder = LockOf(name).view.holder;
-    const std::optional<std::int64_t> number = holder ? IntegerOf(holder->note) : std::nullopt;
-    const auto outlasts = [&](const std::string& lock) {
-      return lock != name && IsNewLock(lock) &&
-             (EndOf(lock) < EndOf(name) || TtlLeft(name) == kEndless);
-    };
-    if (number && std::ranges::any_of(used_, outlasts))
-      counts.push_back({name, *number, TtlLeft(name)});
-  }
-  return counts;
-}
-
-bool ScriptKeys::IsInNewLock(const std::string& counter, std::string_view text) const {
-  return std::ranges::any_of(used_, [&](const std::string& name) {
-    return name != counter && IsNewLock(name) && LockOf(name).view.holder->note.contains(text);
-  });
 }
 
 }  // namespace lockservice::doors::redis

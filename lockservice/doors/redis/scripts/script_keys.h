@@ -23,7 +23,6 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "lockservice/doors/redis/client.h"
 #include "lockservice/doors/redis/locks/rehearsal.h"
@@ -70,19 +69,6 @@ class ScriptKeys {
   // After the script's last command.
   paxos::Status End();
 
-  // ---- for counters that give fencing tokens (script_run.cc)
-  struct Count {
-    std::string name{};
-    std::int64_t number = 0;
-    std::chrono::milliseconds ttl{};
-  };
-  // Before the script's first command. A key that exists keeps its TTL.
-  paxos::Status Preset(const Count& count);
-  // After End: the keys with a number that outlast a lock which the script has taken.
-  [[nodiscard]] std::vector<Count> CountsBesideNewLock() const;
-  // After End: whether another key than `counter` is a new lock, and has `text` in its value.
-  [[nodiscard]] bool IsInNewLock(const std::string& counter, std::string_view text) const;
-
  private:
   paxos::Status Do(LockRequest request, const std::string& name);
   paxos::Status Create(const std::string& name, const std::string& value, Ttl ttl);
@@ -92,8 +78,6 @@ class ScriptKeys {
   [[nodiscard]] bool HasFoundTicket(const std::string& name) const;
   [[nodiscard]] bool Holds(const std::string& name) const;
   [[nodiscard]] bool HoldsAny() const;
-  [[nodiscard]] bool IsNewLock(const std::string& name) const;
-  [[nodiscard]] paxos::LogTime EndOf(const std::string& name) const;
   [[nodiscard]] bool IsCounter(const std::string& name) const;
   [[nodiscard]] const KeyRecord* StoredValueOf(const std::string& name) const;
 

@@ -23,9 +23,11 @@ def tour(port: int, key: str) -> None:
     print("late renew", short.renew())
     show("late release", short.release)
     show("release", theirs.release)
+    tokens = [0]
     for seconds in (200, None, 200):
         mine, theirs = (new_lock(port, key, seconds, fencing=True) for _ in range(2))
-        print("fenced", mine.acquire(), mine.fencing_token, theirs.acquire(blocking=False))
+        print("fenced", mine.acquire(), mine.fencing_token > max(tokens), theirs.acquire(blocking=False))
+        tokens.append(mine.fencing_token)
         print("renew and release", mine.renew(), mine.release(), theirs.locked())
 
 
