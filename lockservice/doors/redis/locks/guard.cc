@@ -42,11 +42,6 @@ std::optional<Loss> FindLoss(Gateway& gateway, const Caller& caller, const std::
   }
 }
 
-// The holder has probably tried to end its grant, and so sends no release any more.
-bool IsExcused(Loss loss) {
-  return loss == Loss::kExpiredAfterRefusal || loss == Loss::kExpiredAsAsked;
-}
-
 // All connections of a pool come from one program on one host. A server that does not have the
 // holder's grant yet knows no origin, and then refuses no more than Redis would.
 bool MayBeOfPool(const Gateway& gateway, const Caller& caller, const LeaseFacts& holder) {
@@ -66,7 +61,9 @@ void ForgetUnlessLate(Gateway& gateway, const Caller& caller, const std::string&
   if (grant->came_late_at && grant->came_late_at != lock.lease->id) return grants.Remove(name);
   const std::optional<Loss> loss =
       grant->loss != Loss::kUnknown ? grant->loss : FindLoss(gateway, caller, name, grant->lease);
-  if (!loss || (IsExcused(*loss) && MayBeOfPool(gateway, caller, *lock.lease)))
+  const bool has_tried_to_end = loss == Loss::kExpiredAfterRefusal ||
+                                (loss == Loss::kExpiredAsAsked && grants.IsPooled(name));
+  if (!loss || (has_tried_to_end && MayBeOfPool(gateway, caller, *lock.lease)))
     return grants.Remove(name);
   grants.Replace(name, {grant->lease, 0, *loss, grant->came_late_at});
 }
@@ -101,8 +98,8 @@ std::vector<LeaseAction> ReportDisputes(Client& client, const Rehearsal& rehears
   for (const std::string& name : disputed) {
     disputes.Report(client.commons.context, Door::kRedis, name);
     const OwnGrants::Grant* lost = client.grants.Find(name);
-    if (lost != nullptr && !lost->came_late_at && !client.grants.is_pooled() &&
-        !IsExcused(lost->loss))
+    if (lost != nullptr && !lost->came_late_at && !client.grants.IsPooled(name) &&
+        lost->loss != Loss::kExpiredAfterRefusal && lost->loss != Loss::kExpiredAsAsked)
       may_be_holder = false;
     if (requests.empty() || std::ranges::any_of(requests, &LockRequest::frees))
       client.grants.NoteLate(name, view_of(name).lease.value_or(LeaseFacts{}).id);

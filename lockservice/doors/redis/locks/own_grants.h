@@ -87,9 +87,9 @@ class OwnGrants {
     if (const Grant* grant = Find(name)) Replace(name, {grant->lease, 0, grant->loss, successor});
   }
 
-  // The connection has freed another's grant by its name alone, as those of a pool do.
-  void NotePooled() { is_pooled_ = true; }
-  [[nodiscard]] bool is_pooled() const { return is_pooled_; }
+  // The connection has freed or retimed another's grant of this name, as those of a pool do.
+  void NotePooled(std::string_view name) { pooled_.Put(name, true); }
+  [[nodiscard]] bool IsPooled(std::string_view name) const { return pooled_.Find(name) != nullptr; }
 
   void NoteRead(std::string_view name, Reading reading) { readings_.Put(name, reading); }
   [[nodiscard]] bool HasRead(std::string_view name, Reading reading) const {
@@ -126,10 +126,10 @@ class OwnGrants {
 
   Latest<Grant> grants_;
   Latest<Reading> readings_;
+  Latest<bool> pooled_;
   Token first_token_{};
   LeaseId newest_{};
   std::optional<LeaseId> horizon_{};
-  bool is_pooled_ = false;
 };
 
 }  // namespace lockservice::doors::redis

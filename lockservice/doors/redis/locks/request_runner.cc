@@ -128,7 +128,9 @@ Operation RequestRunner::TakeNextCall() {
   shortening_.reset();
   if (leasing::NeedsReadFirst(call)) shortening_ = std::get<KeepHeld>(call.action);
   const auto* freeing = std::get_if<FreeHeld>(&call.action);
+  const auto* keeping = std::get_if<KeepHeld>(&call.action);
   called_on_ = freeing != nullptr ? freeing->proof.lease : LeaseId{};
+  if (keeping != nullptr) called_on_ = keeping->proof.lease;
   return operation;
 }
 
@@ -155,14 +157,14 @@ void RequestRunner::Note(const Leased& leased) {
     freed_last_ = called_on_;
   }
   outcome_.is_done = !request_.frees() || outcome_.freed == request_.names.size();
+  if (outcome_.is_done && request_.evidence != Evidence::kValue && request_.names.size() == 1 &&
+      called_on_ != LeaseId{}) {
+    const OwnGrants::Grant* own = grants_.Find(request_.names.front());
+    if (own == nullptr || own->lease != called_on_) grants_.NotePooled(request_.names.front());
+  }
   for (const std::string& name : request_.names) {
     if (leased.taken) grants_.Add(name, request_.value, leased.lease);
-    if (!request_.frees() || !outcome_.is_done) continue;
-    const OwnGrants::Grant* own = grants_.Find(name);
-    if (request_.evidence == Evidence::kConnection &&
-        (own == nullptr || own->lease != called_on_) && request_.names.size() == 1)
-      grants_.NotePooled();
-    grants_.Remove(name);
+    if (request_.frees() && outcome_.is_done) grants_.Remove(name);
   }
 }
 

@@ -366,11 +366,21 @@ TEST_F(RedisLocksTest, AnExpiryCostsAPoolInStrictRotationOneRefusalAndOneForItsL
 }
 
 TEST_F(RedisLocksTest, APoolThatHasShortenedOneGrantFreesTheNext) {
-  ann_.Ask("SET k a NX EX 99");
-  bob_.Ask("SET k a XX PX 10");
-  Advance(seconds{1});
+  for (FakeClient* taker : {&bob_, &ann_}) {
+    taker->Ask("SET k a NX EX 99");
+    (taker == &ann_ ? bob_ : ann_).Ask("SET k a XX PX 10");
+    Advance(seconds{1});
+  }
   bob_.Ask("SET k b NX EX 99");
   EXPECT_EQ(ann_.Ask("DEL k"), kOne);
+}
+
+TEST_F(RedisLocksTest, AConnectionThatHasShortenedItsOwnGrantIsLateAlsoIfItSharesOtherKeys) {
+  bob_.Ask("SET other b NX EX 99");
+  ann_.Ask("DEL other\r\nSET k a NX EX 99\r\nPEXPIRE k 10");
+  Advance(seconds{1});
+  bob_.Ask("SET k b NX EX 99");
+  EXPECT_EQ(CodeOf(ann_.Ask("DEL k")), "-ERR");
 }
 
 TEST_F(RedisLocksTest, AnotherHostsConnectionIsLateAlsoIfItsExpiryHasCausedNoDispute) {
