@@ -40,7 +40,7 @@ Verdict GetChildren(const Reading& r, const PathRequest& request, Op op) {
   std::vector<KeyRecord> children;
   if (verdict.ok()) verdict = r.tree.ListChildren(request.name, children);
   if (!verdict.ok()) return verdict;
-  Tree::Translate(r.session, children);
+  r.tree.Translate(r.session, children);
   r.tree.AddAliases(r.session, children);
   r.out.Int(children.size());
   for (const KeyRecord& child : children)

@@ -4,6 +4,7 @@
 #include <array>
 #include <iterator>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "lockservice/access/demands.h"
@@ -111,12 +112,24 @@ void Tree::AddAliases(LeaseId session, std::vector<KeyRecord>& children) const {
   }
 }
 
+bool Tree::IsBroken(LeaseId session) const {
+  const auto peeked = gateway_.Peek(caller_, DescribeLease{"", session});
+  return peeked.has_value() && std::get<LeaseView>(peeked->reply).is_broken;
+}
+
 // A recipe that sorts whole names could take a later stranger for an earlier one, and each would
 // wait for the other. kazoo does not, and lists the strangers that `extra_lock_patterns` names.
-void Tree::Translate(LeaseId session, std::vector<KeyRecord>& children) {
+void Tree::Translate(LeaseId session, std::vector<KeyRecord>& children) const {
+  std::set<std::string_view> recipes;
+  for (const KeyRecord& child : children) recipes.insert(RecipeOf(child));
+  recipes.erase("");
+  if (recipes.size() < 2) return;
+  // A broken session's node stays for a while, and its client goes on with it in a new session.
+  const bool has_node = std::ranges::contains(children, session, &KeyRecord::lease);
   std::map<std::string_view, std::int64_t> newest_own;  // by recipe
   for (const KeyRecord& child : children) {
-    if (child.lease != session || RecipeOf(child).empty()) continue;
+    if (RecipeOf(child).empty() || !(has_node ? child.lease == session : IsBroken(child.lease)))
+      continue;
     std::int64_t& newest = newest_own[RecipeOf(child)];
     newest = std::max(newest, SequenceOf(child.name));
   }

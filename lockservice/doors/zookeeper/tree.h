@@ -62,9 +62,10 @@ class Tree {
   void AddAliases(LeaseId session, std::vector<KeyRecord>& children) const;
   // [S34] Gives the contenders of other recipes than that of `session` their translated names
   // (recipes.h), and removes those that have come after its own.
-  static void Translate(LeaseId session, std::vector<KeyRecord>& children);
+  void Translate(LeaseId session, std::vector<KeyRecord>& children) const;
 
  private:
+  [[nodiscard]] bool IsBroken(LeaseId session) const;
   [[nodiscard]] Found Find(const std::string& name, KeyDetail detail) const;
   Verdict List(ReadKeys read, std::vector<KeyRecord>& nodes) const;
 

@@ -144,6 +144,15 @@ TEST_F(ZooKeeperNodesTest, S34_AContenderSeesAnOlderOneOfAnotherRecipeAsAWriterO
   EXPECT_EQ(other.Ask(Exists("/a/" + translated)).code, Code::kNoNode);
 }
 
+TEST_F(ZooKeeperNodesTest, S34_ABrokenWaiterStillSeesAnotherRecipesHolderInItsNewSession) {
+  one.Ask(Create("/a"));
+  one.Ask(Create("/a/_c_1-lock-", "", kContender));
+  other.Ask(Create("/a/f__lock__", "", kContender));
+  rig.gateway.Native(Break{.name = "/a", .reason = "a test"});
+  EXPECT_TRUE(std::ranges::contains(rig.Connect().Ask(GetChildren("/a")).Texts(),
+                                    "_c_1-lock-__lock__0000000000"));
+}
+
 TEST_F(ZooKeeperNodesTest, AContenderCannotTakeALaterOneOfAnotherRecipeForItsPredecessor) {
   one.Ask(Create("/a"));
   one.Ask(Create("/a/lock-", "", kContender));
