@@ -110,12 +110,17 @@ Result<std::set<std::string>> ReadRetiredUsers(const std::string& path) {
   if (IsMissing(path)) return names;
   PemFile file{path};
   if (Status read = ReadPem(&file); !read.ok()) return read;
+  if (file.text.starts_with("\xEF\xBB\xBF")) file.text.erase(0, 3);  // a byte order mark
   std::istringstream text(file.text);
   for (std::string name; text >> name;) {
-    if (!IsCertifiableUser(name))
+    if (name.starts_with('#')) {
+      std::getline(text, name);
+    } else if (IsCertifiableUser(name)) {
+      names.insert(name);
+    } else {
       return Status(ErrorCode::kInvalidArgument,
                     path + " must have only the names of users, one in each line");
-    names.insert(name);
+    }
   }
   return names;
 }

@@ -158,7 +158,7 @@ TEST_F(PermissionsTest, OfAUserWhomALoneServiceHasRetired) {
   const auto admin = *AdminClient::Make({ClientAddress('a'), folder_ / "admin-tls"});
   EXPECT_TRUE(Says(MessageOf(admin->RetireUser("shop")), "retired-users"));
 
-  std::ofstream(folder_ / "ca/retired-users") << "old\r\nshop\r\n";
+  std::ofstream(folder_ / "ca/retired-users") << "\xEF\xBB\xBFold  # left, in May\r\nshop\r\n";
   std::filesystem::copy(folder_ / "ca/retired-users", OptionsOf('a').tls);
   EXPECT_TRUE(Eventually(
       [&] { return bool(Says(MessageOf(connected->Ask("sum", kBrief).get()), "is retired")); }));
