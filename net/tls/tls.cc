@@ -110,8 +110,9 @@ Result<std::set<std::string>> ReadRetiredUsers(const std::string& path) {
   if (IsMissing(path)) return names;
   PemFile file{path};
   if (Status read = ReadPem(&file); !read.ok()) return read;
-  if (file.text.starts_with("\xEF\xBB\xBF")) file.text.erase(0, 3);  // a byte order mark
-  std::istringstream text(file.text);
+  std::string& bytes = file.text;
+  if (bytes.starts_with("\xEF\xBB\xBF")) bytes.erase(0, 3);  // a byte order mark
+  std::istringstream text(bytes);
   for (std::string name; text >> name;) {
     if (name.starts_with('#')) {
       std::getline(text, name);
