@@ -47,8 +47,10 @@ bool Applier::ApplyRestOf(Replica& replica, const Delivery& delivery, Backlog* b
   // [C5] A leader's last replies are compared before those of the next one, which would count then.
   const NodeId leader = delivery.entry->first_ballot.node;
   if (leader != leader_ && leader_ != NodeId{} && delivery.standing == EntryStanding::kInForce) {
-    if (has_replayed_ && delivery.levels.core >= kTermsLevel && compared_ != last_index_)
+    if (has_replayed_ && delivery.levels.core >= kTermsLevel && compared_ != last_index_) {
       replica.OnReplies(replies());
+      has_worked_ = true;  // the replica has output now, also if the slice is over
+    }
     compared_ = last_index_;
   }
   for (const std::size_t count = CommandsOf(delivery).size(); begun_ < count; ++begun_) {
