@@ -51,6 +51,8 @@ class LockWorld final : public WorkloadWithClients {
   std::unique_ptr<Program> Start(const Seams& seams) override;
   [[nodiscard]] bool KeepsSnapshots() const override { return true; }
   [[nodiscard]] bool BearsSlices() const override { return true; }
+  // An etcd client would never get a lock if the write of its key did not fit.
+  [[nodiscard]] std::size_t SlotBytesMin() const override { return options_.has_doors ? 320 : 0; }
   [[nodiscard]] ReadLeaseUse UsesReadLeases() const override {
     return ReadLeaseUse::kWithGoodClocks;
   }

@@ -162,7 +162,16 @@ void Contender::PutOwnerKey(const Taken& taken) {
         const Outcome outcome{lease_, taken, {}, edited.results.at(2).page.keys.at(0).created};
         if (edited.results.back().page.count == 1) return then_(outcome);
         call_.CatchUp([this, outcome] { YieldToRivals(outcome); });
-      });
+      },
+      [this, taken](const paxos::Status& why) { FailWithoutKey(taken, why); });
+}
+
+// After other errors the client asks again, and finds its grant. After this one it gives up, and
+// its lease would hold the lock unseen.
+void Contender::FailWithoutKey(const Taken& taken, const paxos::Status& why) {
+  if (why.code() != paxos::ErrorCode::kInvalidArgument || taken.count > 1) return call_.Fail(why);
+  call_.Act(FreeHeld{{request_.name}, {taken.token}},
+            [this, why](const OperationReply& /*reply*/) { call_.Fail(why); });
 }
 
 // Another call with this lease is answered once the rival has gone, and must then keep the lock.

@@ -48,6 +48,7 @@ class Contender {
   void WatchLease();
   void Take();
   void PutOwnerKey(const Taken& taken);
+  void FailWithoutKey(const Taken& taken, const paxos::Status& why);
   void YieldToRivals(const Outcome& outcome);
 
   const Call call_;

@@ -113,8 +113,9 @@ void Steps::WithKeys(Then<bool> then) const {
   CatchUp([*this, then = std::move(then)] { then(feed().level >= kKeysLevel); });
 }
 
-void Steps::Edit(EditKeys edit, LeaseId believed, Then<Edited> then) const {
-  Act(std::move(edit), [*this, believed, sent = Now(), then = std::move(then)](const auto& reply) {
+void Steps::Edit(EditKeys edit, LeaseId believed, Then<Edited> then,
+                 Then<paxos::Status> on_error) const {
+  auto on_reply = [*this, believed, sent = Now(), then = std::move(then)](const auto& reply) {
     const auto* edited = std::get_if<Edited>(&reply);
     if (edited == nullptr) return Fail({paxos::ErrorCode::kInternal, "no key was edited"});
     if (edited->fault != EditFault::kNone) return then(*edited);
@@ -123,7 +124,8 @@ void Steps::Edit(EditKeys edit, LeaseId believed, Then<Edited> then) const {
     LookAt(believed, [*this, believed, then, late = *edited](const Sight& sight) {
       sight.IsLive(believed) ? then(late) : Fail(TooSlow());
     });
-  });
+  };
+  Send({{}, std::move(edit)}, std::move(on_reply), std::move(on_error));
 }
 
 void Steps::Act(LeaseAction action, Then<OperationReply> then) const {
@@ -134,10 +136,12 @@ void Steps::CloseForItsTenant(const LeaseFacts& lease, Then<OperationReply> then
   Send({lease.tenant, CloseLease{lease.id}}, std::move(then));
 }
 
-void Steps::Send(LeaseCall call, Then<OperationReply> then) const {
+void Steps::Send(LeaseCall call, Then<OperationReply> then, Then<paxos::Status> on_error) const {
   exchange_->Call(std::move(call), std::nullopt,
-                  [*this, then = std::move(then)](const paxos::Result<OperationReply>& reply) {
-                    if (!reply.has_value()) return Fail(reply.error());
+                  [*this, then = std::move(then),
+                   on_error = std::move(on_error)](const paxos::Result<OperationReply>& reply) {
+                    if (!reply.has_value())
+                      return on_error ? on_error(reply.error()) : Fail(reply.error());
                     const auto* error = std::get_if<LockError>(&*reply);
                     if (error != nullptr && *error == LockError::kNotOwner)
                       return Fail(OfAnotherUser());

@@ -106,8 +106,9 @@ class Steps {
   void WithKeys(Then<bool> then) const;
 
   // If the edit makes its client believe in a lease, an answer that is late comes only while that
-  // lease is alive.
-  void Edit(EditKeys edit, LeaseId believed, Then<Edited> then) const;
+  // lease is alive. If the gateway gives an error, `on_error` is called in place of Fail.
+  void Edit(EditKeys edit, LeaseId believed, Then<Edited> then,
+            Then<paxos::Status> on_error = nullptr) const;
   // Fails if the lease is another tenant's. A take may wait for as long as the client does.
   void Act(LeaseAction action, Then<OperationReply> then) const;
   // Of another user's Consul session. Only an administrator may.
@@ -125,7 +126,8 @@ class Steps {
   void Free(const std::string& name, const Sight& seen, Then<bool> then) const;
 
  private:
-  void Send(LeaseCall call, Then<OperationReply> then) const;
+  void Send(LeaseCall call, Then<OperationReply> then,
+            Then<paxos::Status> on_error = nullptr) const;
   void Describe(DescribeLease describe, Then<Sight> then) const;
   void RenewInTime(LeaseId lease, int tries,
                    Then<std::optional<std::chrono::milliseconds>> then) const;

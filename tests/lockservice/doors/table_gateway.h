@@ -50,6 +50,7 @@ class TableGateway final : public Gateway, public Overview {
   std::shared_ptr<Access> access = std::make_shared<Access>();
   std::optional<paxos::Duration> age = paxos::Duration{};  // of the state that Peek reads
   paxos::Status failure{};  // of every call and read, while it is not ok
+  paxos::Status failure_of_edits{};
   paxos::Levels levels{paxos::kCoreLevel, kLockTableLevel};
   ServerFacts shown{
       .status = {.verdict =
@@ -83,6 +84,8 @@ class TableGateway final : public Gateway, public Overview {
     paxos::Status fit = ValidateNewOperation(operation);
     if (fit.ok()) fit = access->Permit(caller, operation);
     if (fit.ok()) fit = failure;
+    if (fit.ok() && call != nullptr && std::holds_alternative<EditKeys>(call->action))
+      fit = failure_of_edits;
     Asked& asked = asked_[id] = {std::move(on_reply), operation};
     if (wait_max) asked.until = now_ + *wait_max;
     if (!fit.ok()) {

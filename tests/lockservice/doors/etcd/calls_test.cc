@@ -327,6 +327,15 @@ TEST_F(EtcdDoorTest, WithoutRoomForKeysLocksWorkUntilTheReserveIsUsedUp) {
   }
 }
 
+TEST_F(EtcdDoorTest, AGrantWhoseKeyIsRefusedForGoodIsGivenBack) {
+  const std::string request = R"({"name":"YQ==","lease":)" + Lease() + "}";
+  gateway_.failure_of_edits = {paxos::ErrorCode::kInvalidArgument, "it is too large"};
+  for (const char* call : {"lock/lock", "election/campaign"}) {
+    EXPECT_EQ(Post(call, request).status, 400) << call;
+    EXPECT_TRUE(ViewOf("a").is_free) << call;
+  }
+}
+
 TEST_F(EtcdDoorTest, S34_ARecipeWaitsBehindAPlaceholderWhileAnotherDoorHasItsLock) {
   const Token token = std::get<Granted>(gateway_.Native(Acquire{"a"}).value()).token;
   const std::string lease = Lease();
