@@ -1,5 +1,6 @@
 // How a seed shapes the lock service and its load.
 #include "sim/faults/program_versions.h"
+#include "sim/faults/read_leases.h"
 #include "sim/locks/world.h"
 
 namespace paxos::sim {
@@ -122,7 +123,9 @@ void DrawAgeChecks(Random random, LockSwarm& world) {
 // [S24] As in a new cluster of lockd, whose founders' clocks differ. No older program runs there.
 // Half of these begin just before the end of an epoch.
 void DrawOpening(Random random, const Swarm& swarm, LockSwarm& world) {
-  if (HasUpgrades(swarm) || NewestCore(swarm.classes) < kTermsLevel || random.Chance(1, 4)) return;
+  FaultClasses classes = swarm.classes;
+  if (MayReadStale(swarm)) classes.Remove(FaultClass::kReadLeases);  // as the run will
+  if (HasUpgrades(swarm) || NewestCore(classes) < kTermsLevel || random.Chance(1, 4)) return;
   const std::uint64_t end = random.Between(7, 31) * lockservice::kTokensPerEpoch;
   const std::uint64_t before = random.Chance(1, 2) ? 200 : lockservice::kTokensPerEpoch;
   world.first_index = CommandIndex{end - random.Between(20, before)};
