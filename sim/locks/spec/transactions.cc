@@ -75,7 +75,11 @@ std::optional<LockSpec::Reply> LockSpec::WriteInto(KeySpec::Keys& after, Session
         IsCounter(keys_.Find(KeySpace::kFlat, name)))
       after[place].kind = lockservice::KeyKind::kSavedNote;
   }
-  if (keys_.IsWithinBounds(keys_.all(), after, session)) return std::nullopt;
+  // A transaction makes no key that outlives its lock. So their share of the room does not bind it,
+  // and a counter can always get more digits.
+  KeySpec::Keys weighed = after;
+  for (auto& [place, key] : weighed) key.kind = lockservice::KeyKind::kPlain;
+  if (keys_.IsWithinBounds(keys_.all(), weighed, session)) return std::nullopt;
   return Deny(Denial::kFull, NameOf(transact.writes.front()));
 }
 
