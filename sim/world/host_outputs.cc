@@ -46,11 +46,13 @@ void HostOutputs::OnNaming(const SnapshotNaming& naming) {
 void HostOutputs::Send(Envelope envelope) {
   PAXOS_CHECK("INV-24", !knows_of_failure_, envelope);
   // [H1] [N2] A node that has lost something asks whoever speaks to it, who may be a new member.
+  // It remembers those nodes until its process ends.
   const Replica* replica = host_.replica();
+  if (replica != nullptr && (replica->IsHealing() || replica->IsRecovering()))
+    life_with_loss_ = host_.lives();
   const bool asks_stranger = envelope.to.value() > world_.swarm.machines() &&
                              std::holds_alternative<FetchChosen>(envelope.message) &&
-                             replica != nullptr &&
-                             (replica->IsHealing() || replica->IsRecovering());
+                             life_with_loss_ == host_.lives();
   if (asks_stranger) return;
   world_.observer.OnSend(envelope);
   if (const auto delay = mischief_.EchoAfter(envelope)) {

@@ -53,6 +53,7 @@ class HostOutputs final : public DiskWatcher, public NodeEvents, public Transpor
   Strangers strangers_;
   Babble babble_;
   bool knows_of_failure_ = false;
+  std::uint64_t life_with_loss_ = 0;  // the latest in which it has healed or recovered
 };
 
 }  // namespace paxos::sim::detail
