@@ -42,7 +42,8 @@ struct BackupInfo {
 // Saves a state with every call that was answered before, from the first of `options.servers` that
 // gives it. The cluster serves meanwhile, and needs a majority. The file is whole and durable, or
 // `path` is as it was. With TLS it takes the certificate of a server, or of the user admin.
-// A server has ten minutes to write its state down, and `options.timeout` for each other answer.
+// A server has ten minutes to write its state down, but may not be silent for one of them. It has
+// `options.timeout` for each other answer.
 Result<BackupInfo> Backup(const ClientOptions& options, const std::string& path);
 // Checks all of the file. kDamaged: it is not whole, or no backup.
 Result<BackupInfo> CheckBackup(const std::string& path);
