@@ -590,6 +590,7 @@ TEST_F(RestoreTest, ATaggedGroupKeepsItsPlainNameFromBeingCreated) {
             Status::Ok());
   ASSERT_TRUE(Becomes('b', tagged, ServerState::kServing));
   EXPECT_TRUE(Says(MessageOf(AdminAt("b")->Create({"one"}, {.replicas = 1})), "was restored as"));
+  ASSERT_EQ(MessageOf(Admin()->MergeFleets()), "no error");
   EXPECT_EQ(*Admin()->Create({"one"}, {.replicas = 1}), Names{});
   EXPECT_TRUE(Admin()->TakeSurvey()->mismatches.empty());
 }
