@@ -10,6 +10,7 @@ void AppendIfMissing(std::vector<NodeId>& nodes, NodeId node) {
 }  // namespace
 
 void CatchUp::Want(Slot target, NodeId at) {
+  if (target > target_) knows_target_ = at;
   target_ = std::max(target_, target);
   if (at == at_) return;
   at_ = at;
@@ -27,6 +28,7 @@ std::optional<FetchChosen> CatchUp::NextFetch(Instant now, Slot prefix, Duration
   }
   if (asked_from_ > preferred_until_) {
     preferred_ = {at_};
+    AppendIfMissing(preferred_, knows_target_);
     preferred_until_ = target_;
   }
   ++tries_;

@@ -20,6 +20,7 @@ namespace paxos {
 class CatchUp {
  public:
   // `at` knows every slot up to `target` chosen. The newest word wins: an older source may be dead.
+  // If it knows less than an older one, that one is asked next.
   void Want(Slot target, NodeId at);
 
   // The request to send now, if any: one is outstanding at a time, and repeated as BackOff says.
@@ -51,7 +52,8 @@ class CatchUp {
     ar& Named("target", c.target_) & Named("at", c.at_) & Named("asked", c.asked_) &
         Named("asked_from", c.asked_from_) & Named("tries", c.tries_) &
         Named("refused", c.refused_) & Named("is_due", c.is_due_) &
-        Named("preferred", c.preferred_) & Named("preferred_until", c.preferred_until_);
+        Named("preferred", c.preferred_) & Named("preferred_until", c.preferred_until_) &
+        Named("knows_target", c.knows_target_);
   }
 
  private:
@@ -59,6 +61,7 @@ class CatchUp {
 
   Slot target_;
   NodeId at_;
+  NodeId knows_target_;  // the peer that has named `target_`
 
   Instant asked_{};
   Slot asked_from_;           // the first slot of the outstanding request; 0 = none

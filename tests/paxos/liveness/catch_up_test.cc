@@ -137,6 +137,18 @@ TEST_F(CatchUpTest, AsksTheNextPeerAtOnceAfterARefusalButOnlyForOneRound) {
   EXPECT_EQ(asked, (std::vector<NodeId>{n2, n1, n2}));
 }
 
+TEST_F(CatchUpTest, AsksThePeerThatNamedTheTargetOnceALaterSourceHasRefused) {
+  const std::vector<NodeId> nodes{n1, n2, n3, NodeId{4}};
+  catch_up_.Want(S(7), NodeId{4});
+  catch_up_.Want(S(6), n2);
+  Next(S(5));
+  EXPECT_EQ(catch_up_.Whom(nodes, n3), n2);
+  Next(S(6));
+  catch_up_.OnRefused(n2);
+  Next(S(6));
+  EXPECT_EQ(catch_up_.Whom(nodes, n3), NodeId{4});
+}
+
 TEST_F(CatchUpTest, ANewSourceThatHasRefusedDoesNotBeginTheRoundAgain) {
   const std::vector<NodeId> nodes{n1, n2, n3, NodeId{4}};
   catch_up_.Want(S(9), n1);
