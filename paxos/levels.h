@@ -51,6 +51,8 @@ inline constexpr std::uint32_t kExactStateLevel = 9;
 // Nodes tell each other which program they run, and an operator can pick the state to keep [C5].
 inline constexpr std::uint32_t kTermsLevel = 11;
 inline constexpr std::uint32_t kCoreLevel = kTermsLevel;
+// That of release 0.6. A Service, a Host and lockd refuse older peers (ReplicaOptions::floor).
+inline constexpr std::uint32_t kCoreFloor = kExactStateLevel;
 
 namespace detail {
 // Like 4, each later even level is the level before it with read leases on.

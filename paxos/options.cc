@@ -46,6 +46,14 @@ Status ValidateReadLease(const ReplicaOptions& o) {
   return Status::Ok();
 }
 
+Status ValidateFloor(const ReplicaOptions& o) {
+  if (!o.levels.Cover(o.floor))
+    return Bad("floor must be at most levels, whose core is 1 on a storage without snapshots");
+  if (detail::AnnouncesReadLeases(o.floor.core))
+    return Bad("floor.core must be a level that a log can have: 1, 2, or an odd number");
+  return Status::Ok();
+}
+
 Status ValidateBounds(const ReplicaOptions& o) {
   if (o.disk_batches_max < 1) return Bad("disk_batches_max must be above 0");
   if (o.disk_bytes_max < 1) return Bad("disk_bytes_max must be above 0");
@@ -84,6 +92,7 @@ Status ReplicaOptions::Validate() const {
   if (!common.ok()) return common;
   if (has_joined && levels.core < kMembersLevel)
     return Bad("a node that joins needs levels.core = kCoreLevel, and a storage with snapshots");
+  if (Status floored = ValidateFloor(*this); !floored.ok()) return floored;
   if (Status times = ValidateTimes(*this); !times.ok()) return times;
   if (Status lease = ValidateReadLease(*this); !lease.ok()) return lease;
   return ValidateBounds(*this);

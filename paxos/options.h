@@ -34,6 +34,11 @@ struct ReplicaOptions {
   // machine get a new meaning, raise `machine`, and heed ApplyContext::levels.
   Levels levels{.core = 1, .machine = 1};
 
+  // [U1] Peers whose programs understand less are refused. So a node that leads has a quorum at the
+  // floor, and raises the log to it without the other members. Only a core level below
+  // kMembersLevel waits for all of them. At most `levels`.
+  Levels floor{.core = 1, .machine = 1};
+
   // Seeds the election's random time-outs. Two nodes of a cluster should differ.
   std::uint64_t seed = 0;
 

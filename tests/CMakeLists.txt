@@ -363,12 +363,12 @@ endif()
 
 # The leader cannot read its old entries, and two peers are silent. The case does not shrink to a small file.
 add_test(NAME CaseTest.H1_AVoterCatchesUpFromTheOnlySoundPeer
-  COMMAND paxsim run --seed 391231001165 --workload ledger --without batches pings)
+  COMMAND paxsim run --seed 391231001165 --workload ledger --without batches pings floor)
 set_tests_properties(CaseTest.H1_AVoterCatchesUpFromTheOnlySoundPeer PROPERTIES LABELS process)
 
 # The leader's reply reaches a node in doubt before its first heartbeat does.
 add_test(NAME CaseTest.N2_AnAttemptBeforeTheFirstHeartbeatCounts
-  COMMAND paxsim run --seed 681000569 --workload ledger --noise 30 --without batches pings)
+  COMMAND paxsim run --seed 681000569 --workload ledger --noise 30 --without batches pings floor)
 set_tests_properties(CaseTest.N2_AnAttemptBeforeTheFirstHeartbeatCounts PROPERTIES LABELS process)
 
 add_test(NAME CaseTest.AWatchFromBeforeTheFirstRevisionIsNotCompacted
@@ -495,7 +495,7 @@ add_test(NAME StoreSimTest.TwoHundredSeedsPass COMMAND store_sim)
 set_tests_properties(StoreSimTest.TwoHundredSeedsPass PROPERTIES
   LABELS install PASS_REGULAR_EXPRESSION "200 seeds, 0 violations")
 add_test(NAME DiskSimTest.E1_ANodeThatFailsDuringASliceSendsNoEvents
-  COMMAND disk_sim replay --seed 31051735 --workload disk --noise 30 --without batches pings)
+  COMMAND disk_sim replay --seed 31051735 --workload disk --noise 30 --without batches pings floor)
 set_tests_properties(DiskSimTest.E1_ANodeThatFailsDuringASliceSendsNoEvents PROPERTIES LABELS process)
 
 # The job queue on SQLite: as real processes that are killed, and in the simulator.

@@ -57,6 +57,7 @@ ServerOptions OptionsOf(const RunPlan& plan, const ServeFlags& flags) {
   options.replica.known_members = MembersOf(plan.nodes);
   for (const paxos::MemberInfo& moved : plan.moved) options.replica.known_members.push_back(moved);
   options.replica.levels = {paxos::kCoreLevel, kLockTableLevel};
+  options.replica.floor = {paxos::kCoreFloor, kLockTableFloor};
   options.age_check_interval = kAgeCheckInterval;
   options.replica.seed = paxos::net::DrawFromSystem();
   options.replica.life = paxos::net::DrawFromSystem();

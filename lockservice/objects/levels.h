@@ -38,6 +38,8 @@ inline constexpr std::uint32_t kForceLevel = 8;
 inline constexpr std::uint32_t kTakeoversLevel = 9;
 // The highest machine level that this version understands.
 inline constexpr std::uint32_t kLockTableLevel = kTakeoversLevel;
+// That of release 0.6. Older servers are refused, and a quorum raises the log to it.
+inline constexpr std::uint32_t kLockTableFloor = kTakeoversLevel;
 
 namespace detail {
 // The client level that can carry the operations of a machine level.

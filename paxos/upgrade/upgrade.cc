@@ -11,7 +11,9 @@ Upgrade::Upgrade(const ReplicaOptions& options, const DurableState& durable)
     : self_(options.self),
       own_(options.levels),
       announced_(options.announced_levels()),
+      floor_(options.floor),
       required_(Higher(durable.snapshot.position.levels, durable.start().position.levels)) {
+  Require(floor_);
   for (const AcceptedEntry& accepted : durable.accepted) Note(*accepted.entry);
 }
 
@@ -56,6 +58,10 @@ std::optional<Levels> Upgrade::Next(const Membership& members, const Levels& in_
   Levels common = own_;
   for (const NodeId member : members.voters()) common = Lower(common, LevelsOf(member));
   if (detail::AnnouncesReadLeases(common.core)) --common.core;
+  // [N1] The raise to kMembersLevel proves that all founders have run, so a quorum must not make
+  // it.
+  const std::uint32_t core_floor = in_force.core < kMembersLevel ? 1 : floor_.core;
+  common = Higher(common, {.core = core_floor, .machine = floor_.machine});
   common.machine = std::min(common.machine, machine_level_max_);  // [U3]
   common = Higher(common, in_force);
   const bool was_proposed = raised_in_ == ballot && raised_.Cover(common);

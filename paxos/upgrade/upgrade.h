@@ -57,8 +57,8 @@ class Upgrade {
     return detail::AnnouncesReadLeases(LevelsOf(node).core);
   }
 
-  // What the leader in `ballot` is to raise the log to: none unless all `members` are connected and
-  // understand more than what is in force, or if it has done so.
+  // What the leader in `ballot` is to raise the log to: the floor, and beyond it what all `members`
+  // understand if they are connected. None if that is in force, or if it has done so.
   [[nodiscard]] std::optional<Levels> Next(const Membership& members, const Levels& in_force,
                                            const Ballot& ballot) const;
   void OnRaised(const Levels& to, const Ballot& ballot);
@@ -76,6 +76,7 @@ class Upgrade {
   NodeId self_;
   Levels own_;
   Levels announced_;
+  Levels floor_;
   std::map<NodeId, Levels> peers_;  // those that are connected
   Levels required_{};
   Levels raised_{};     // what was proposed last,

@@ -13,7 +13,7 @@ constexpr std::array<const char*, kFaultClasses> kNames = {
     "suspend",    "bad-clock",    "minimal-quorum", "late-marks",   "echo",        "damage",
     "lost-disk",  "rollback",     "stale-answers",  "strangers",    "babble",      "slew",
     "upgrade",    "snapshots",    "members",        "handover",     "read-leases", "aim",
-    "full-log",   "slow-machine", "batches",        "pings"};
+    "full-log",   "slow-machine", "batches",        "pings",        "floor"};
 
 }  // namespace
 

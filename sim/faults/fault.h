@@ -61,8 +61,9 @@ enum class FaultClass : std::uint8_t {
   kSlowMachine,    // slices end after a few commands, and the machine rests between them
   kBatches,        // no fault: users act in bursts, and the messages of a turn travel together
   kPings,          // no fault: streams are on trunks, so leaders rest (world/pinger.h)
+  kFloor,          // no fault: the newest program has a floor, which a quorum raises the log to
 };
-inline constexpr std::size_t kFaultClasses = 46;
+inline constexpr std::size_t kFaultClasses = 47;
 bool IsKnown(FaultClass fault);
 std::string ShortText(FaultClass fault);
 

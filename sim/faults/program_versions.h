@@ -1,6 +1,8 @@
 // Which version of the program a process runs, in a cluster that is upgraded node by node [U1].
 #pragma once
 
+#include <algorithm>
+
 #include "paxos/levels.h"
 #include "sim/faults/swarm.h"
 
@@ -37,6 +39,13 @@ inline Levels DrawProgram(const Chance& chance, NodeId node, std::uint64_t life,
     return {.core = core, .machine = newest.machine};
   return {.core = core,
           .machine = static_cast<std::uint32_t>(random.Between(1, newest.machine - 1))};
+}
+
+// The core level of the newest program's floor. The shipped one shuts out every other program that
+// DrawProgram makes, so half of the runs have one that admits some.
+inline std::uint32_t DrawCoreFloor(const Chance& chance, std::uint32_t newest) {
+  const bool is_shipped = chance.Of(Subject::kProgram).Chance(1, 2);
+  return std::min(newest, is_shipped ? kCoreFloor : kComparingLevel);
 }
 
 }  // namespace paxos::sim

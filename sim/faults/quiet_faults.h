@@ -6,12 +6,12 @@
 namespace paxos::sim {
 
 // Clocks may be as bad there as anywhere, snapshots as frequent, read leases on, and machines slow.
-// Clients may send batches, and leaders may rest.
+// Clients may send batches, leaders may rest, and programs may have a floor.
 inline bool IsHarmless(FaultClass fault) {
   return fault == FaultClass::kDrift || fault == FaultClass::kCoarse ||
          fault == FaultClass::kSnapshots || fault == FaultClass::kReadLeases ||
          fault == FaultClass::kSlowMachine || fault == FaultClass::kBatches ||
-         fault == FaultClass::kPings;
+         fault == FaultClass::kPings || fault == FaultClass::kFloor;
 }
 
 inline bool IsQuiet(FaultClasses classes) {
@@ -22,6 +22,7 @@ inline bool IsQuiet(FaultClasses classes) {
   classes.Remove(FaultClass::kSlowMachine);
   classes.Remove(FaultClass::kBatches);
   classes.Remove(FaultClass::kPings);
+  classes.Remove(FaultClass::kFloor);
   return classes == FaultClasses{};
 }
 

@@ -79,6 +79,12 @@ Levels LevelsInForceOn(const DiskImage& image) {
   return needed;
 }
 
+Levels FloorForAQuorum(const Replica& leader) {
+  Levels floor = leader.options().floor;
+  if (leader.learner().position().levels.core < kMembersLevel) floor.core = 1;
+  return floor;
+}
+
 void RaiseJudge::OnTurnEnd(NodeId id, const Node& node) {
   Levels& levels = understood_[id];
   levels = Higher(levels, node.replica().options().levels);
@@ -90,11 +96,17 @@ void RaiseJudge::OnSend(const Envelope& envelope) {
   if (paxos::detail::InstanceOf(*accept->entry)) return;  // it repeats the levels in force
   const std::optional<Levels> to = RaiseOf(*accept->entry);
   if (!to) return;
-  const auto& voters = views_.replica(envelope.from)->configurations().voters().voters();
-  const auto left_behind =
-      std::ranges::count_if(voters, [&](NodeId voter) { return !understood_[voter].Cover(*to); });
-  const auto most = has_changes_ ? (std::ssize(voters) - 1) / 2 : 0;
-  PAXOS_CHECK("U1", left_behind <= most, envelope.from, *to, left_behind);
+  const Replica& leader = *views_.replica(envelope.from);
+  const auto& voters = leader.configurations().voters().voters();
+  const auto count_below = [&](const Levels& excused) {
+    return std::ranges::count_if(
+        voters, [&](NodeId voter) { return !Higher(understood_[voter], excused).Cover(*to); });
+  };
+  const Levels& in_force = leader.learner().position().levels;
+  const auto left_behind = count_below(Higher(in_force, FloorForAQuorum(leader)));
+  const auto minority = (std::ssize(voters) - 1) / 2;
+  PAXOS_CHECK("U1", count_below({}) <= minority && (has_changes_ || left_behind == 0),
+              envelope.from, *to, left_behind);
 }
 
 // A leader looks at each heartbeat. A few commands may still pass, which fit the window where the

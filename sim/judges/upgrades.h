@@ -16,9 +16,12 @@ Levels LevelsIn(const Message& message);
 Levels LevelsOn(const DiskImage& image);
 // Without chosen entries that are void [V1], which a start behind a checkpoint does not read.
 Levels LevelsInForceOn(const DiskImage& image);
+// What `leader` may and must raise the log to while members are down.
+Levels FloorForAQuorum(const Replica& leader);
 
 // A leader raises the log only to what each voter has at some time understood. For a change of
-// members, a quorum is enough.
+// members a quorum is enough, and so it is for the leader's floor, unless that would be the raise
+// which proves that all founders have run [N1].
 class RaiseJudge final : public Observer {
  public:
   RaiseJudge(const NodeViews& views, bool has_changes) : views_(views), has_changes_(has_changes) {}

@@ -105,7 +105,8 @@ bool ReadWithout(std::istream& words, Recipe& recipe) {
 
 // Cases from before these classes cannot name them under "without". So a case has such a class only
 // if it says so.
-constexpr FaultClass kLaterClasses[] = {FaultClass::kBatches, FaultClass::kPings};
+constexpr FaultClass kLaterClasses[] = {FaultClass::kBatches, FaultClass::kPings,
+                                        FaultClass::kFloor};
 
 bool ReadWith(std::istream& words, Recipe& recipe) {
   std::string name;

@@ -6,6 +6,7 @@
 
 #include "paxos/check.h"
 #include "sim/judges/census.h"
+#include "sim/judges/upgrades.h"
 #include "sim/members/operator.h"
 
 namespace paxos::sim::detail {
@@ -189,6 +190,11 @@ std::string Healing::WhyNotSettled() {
   if (to_apply_ == CommandIndex{}) to_apply_ = log.last_index();
   Host* leader = cluster_.Leader();
   if (leader == nullptr) return "no node leads";
+  // [U1] A leader looks at each heartbeat, and those come only with time-outs.
+  const Replica* leading = leader->replica();
+  if (cluster_.swarm().has_timeouts && leading != nullptr &&
+      !log.levels().Cover(FloorForAQuorum(*leading)))
+    return "the log is below the leader's floor";
   if (std::string why = WhyMembersAreNotSettled(leader->id()); !why.empty()) return why;
   for (const NodeId node : survivors_) {
     if (!cluster_.members().newest().Lists(node)) continue;

@@ -126,6 +126,12 @@ void Host::ChooseProgram() {
     options_.levels = {Newest().core, former.value_or(Newest().machine)};
   }
   if (options_.has_joined) options_.levels.core = Newest().core;  // no older program can join
+  options_.floor = {};
+  if (world_.swarm.classes.Has(FaultClass::kFloor) && options_.levels == Newest()) {
+    // The machine level of a Service waits for its terms [U3].
+    options_.floor = {.core = DrawCoreFloor(world_.chance, Newest().core),
+                      .machine = world_.workload.TakesHigherLevel() ? Newest().machine : 1};
+  }
   if (world_.swarm.classes.Has(FaultClass::kReadLeases))
     options_.read_lease = DrawReadLease(world_.chance, options_, id_, lives_);
 }

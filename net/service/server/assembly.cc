@@ -31,6 +31,7 @@ SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup
   replica.has_joined = setup.has_joined();
   replica.cluster = setup.cluster;
   replica.levels = {.core = kCoreLevel, .machine = LevelOf(options, machine)};
+  replica.floor = {.core = kCoreFloor};
   replica.gather_max = std::min(replica.gather_max, replica.heartbeat_interval);
   replica.seed = net::DrawFromSystem();
   replica.life = net::DrawFromSystem() | 1U;

@@ -34,6 +34,43 @@ TEST(UpgradeTest, TheLogIsRaisedOnceAllMembersUnderstand) {
   EXPECT_FALSE(upgrade.Next(kMembers, kNew, B(1, 3)));  // it is in force
 }
 
+ReplicaOptions ProgramWithAFloor() {
+  ReplicaOptions options = NodeOf(n3);
+  options.levels = {kCoreLevel, 5};
+  options.floor = {kCoreFloor, 4};
+  return options;
+}
+
+TEST(UpgradeTest, U1_TalksToNoProgramBelowTheFloorWhateverTheLogHas) {
+  Upgrade upgrade(ProgramWithAFloor(), {});
+  upgrade.OnPeer(n1, {kCoreFloor, 3});
+  upgrade.OnPeer(n2, {kCoreFloor, 4});
+  EXPECT_FALSE(upgrade.MayTalkTo(n1));
+  EXPECT_TRUE(upgrade.MayTalkTo(n2));
+}
+
+TEST(UpgradeTest, U1_AQuorumRaisesTheLogToTheFloorAndNoFurther) {
+  Upgrade upgrade(ProgramWithAFloor(), {});
+  upgrade.OnPeer(n1, {kCoreLevel, 5});
+  EXPECT_EQ(upgrade.Next(kMembers, {kMembersLevel, 1}, B(1, 3)), (Levels{kCoreFloor, 4}));
+  EXPECT_FALSE(upgrade.Next(kMembers, {kCoreFloor, 4}, B(1, 3)));
+}
+
+TEST(UpgradeTest, N1_UntilAllFoundersHaveRunAQuorumRaisesOnlyTheMachineLevel) {
+  Upgrade upgrade(ProgramWithAFloor(), {});
+  upgrade.OnPeer(n1, {kCoreLevel, 5});
+  EXPECT_EQ(upgrade.Next(kMembers, {kSnapshotLevel, 1}, B(1, 3)), (Levels{kSnapshotLevel, 4}));
+}
+
+TEST(UpgradeTest, AFloorThatNoLogCouldReachIsRefused) {
+  ReplicaOptions options = ProgramWithAFloor();
+  EXPECT_TRUE(options.Validate().ok());
+  for (const Levels& floor : {Levels{kCoreFloor, 6}, Levels{kReadLeaseLevel, 1}}) {
+    options.floor = floor;
+    EXPECT_EQ(options.Validate().code(), ErrorCode::kInvalidArgument);
+  }
+}
+
 TEST(UpgradeTest, ALeaderRaisesTheLogOnce) {
   Upgrade upgrade(NewProgram(), {});
   upgrade.OnPeer(n1, kNew);

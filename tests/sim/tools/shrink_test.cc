@@ -118,9 +118,9 @@ TEST(CaseTest, IsReadAsItWasWritten) {
   EXPECT_EQ(*LoadCase(in), recipe);
 }
 
-TEST(CaseTest, ACaseOfAnEarlierReleaseHasNoBatchesAndNoPings) {
+TEST(CaseTest, ACaseOfAnEarlierReleaseHasNoneOfTheLaterClasses) {
   std::istringstream in("workload locks\nseed 7\nnodes 0\nwithout loss\n");
-  EXPECT_EQ(ShortText(LoadCase(in)->allowed.Others()), "loss batches pings");
+  EXPECT_EQ(ShortText(LoadCase(in)->allowed.Others()), "loss batches pings floor");
 }
 
 TEST(CaseTest, NoFaultsAtAllIsNotTheSameAsTheSeeds) {
