@@ -16,7 +16,6 @@
 
 #include "paxos/apply/applier.h"
 #include "paxos/apply/snapshot_carrier.h"
-#include "paxos/compat/reads.h"  // not used here: releases 0.1 and 0.2 declared Reads with a node
 #include "paxos/node_status.h"
 #include "paxos/options.h"
 #include "paxos/replica/replica.h"

@@ -32,15 +32,13 @@ std::string AtHome(std::string_view path) {
 }
 
 // A standard header has neither a folder nor a suffix. Intrinsics are instructions, not I/O: the
-// core's checksum may use them. "fmt" is allowed in one file of the core.
+// core's checksum may use them.
 const std::string kStd = "<[a-z_0-9]+>";
 const std::string kIntrinsics = "<([a-z]+intrin|sys/auxv)\\.h>";
 const std::string kPosix = "<([a-z_0-9]+|sys/[a-z_0-9]+|arpa/inet|netinet/[a-z_0-9]+)\\.h>";
 
 const std::vector<Part>& Parts() {
   static const std::vector<Part> parts = {
-      {"paxos/codec/format", Files({"paxos/codec/format\\..*"}),
-       std::regex("\"paxos/.*|<fmt/.*|" + kStd)},
       {"paxos/threads", Files({"paxos/(threads|wakeups)\\.h"}),
        std::regex("\"paxos/threads\\.h\"|" + kPosix + "|" + kStd)},
       {"paxos/large_string", Files({"paxos/large_string\\.cc"}),

@@ -96,9 +96,7 @@ TEST(LayeringTest, WantsTheHeaderOfAFilesNameFirst) {
   EXPECT_TRUE(Passes("paxos/health.cc", "#include <vector>\n#include \"paxos/replica/replica.h\""));
 }
 
-TEST(LayeringTest, AllowsFmtInOneFileOfTheCore) {
-  EXPECT_TRUE(Passes("paxos/codec/format.h", "#include <fmt/format.h>"));
-  EXPECT_TRUE(Passes("paxos/codec/format.cc", "#include <fmt/format.h>"));
+TEST(LayeringTest, KeepsFmtOutOfTheCore) {
   EXPECT_FALSE(Passes("paxos/node.h", "#include <fmt/format.h>"));
 }
 

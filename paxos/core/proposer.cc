@@ -14,8 +14,7 @@ const std::size_t kEmptyEntryBytes = EncodedSizeBound(Entry{});
 }  // namespace
 
 Proposer::Proposer(const ReplicaOptions& options, const DurableState& durable)
-    : founders_(options.membership),
-      self_(options.self),
+    : self_(options.self),
       alpha_(options.alpha),
       batch_bytes_max_(options.batch_bytes_max),
       batch_commands_max_(options.batch_commands_max),
@@ -226,7 +225,7 @@ void Proposer::Open(Instant now, SharedEntry entry, std::vector<ProposalId> call
   sendings_.push_back(Sending{NodeId{}, slot, entry});
   const std::size_t ahead = lead.window_bytes;
   lead.window_bytes += EncodedSizeBound(*entry);
-  InFlight flight{std::move(entry), {}, now, 0, std::move(callers), ahead};
+  InFlight flight{std::move(entry), {}, now, std::move(callers), ahead};
   const bool is_new = lead.window.emplace(slot, std::move(flight)).second;
   PAXOS_CHECK("P2", is_new, slot, lead.ballot);
   ++lead.next_slot;

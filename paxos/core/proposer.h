@@ -96,7 +96,6 @@ struct InFlight {
   SharedEntry entry{};
   Votes votes{};
   Instant sent{};                     // when its Accept left for all
-  std::uint32_t resent = 0;           // how often Retransmit has repeated it
   std::vector<ProposalId> callers{};  // one per command; none for recovered entries and no-ops
   std::size_t bytes_ahead = 0;        // that were in flight when it was proposed
   std::map<NodeId, detail::MissingVote> missing{};
@@ -254,18 +253,6 @@ class Proposer {
   // Encoded bytes that wait or are in flight.
   [[nodiscard]] std::size_t bytes_held() const;
 
-  // ---- for programs of earlier releases, in compat/
-  // Sends Accepts again that lack a quorum for a while, to who has not answered.
-  void Retransmit(const Configurations& configurations, Instant now);
-  void OnPromise(NodeId from, const Promise& promise);
-  [[nodiscard]] bool HasPromiseQuorum() const;
-  void Lead(Slot prefix, LogTime log_time);
-  std::optional<ChosenEntry> OnAccepted(NodeId from, const Accepted& accepted);
-  void Retransmit(const Membership& members, Instant now);
-  void Retransmit(Instant now);
-  void SendAgainTo(const Membership& members, NodeId voter);
-  void SendAgainTo(NodeId voter);
-
   friend bool operator==(const Proposer&, const Proposer&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, Proposer& p, unsigned /*version*/) {
@@ -280,7 +267,6 @@ class Proposer {
   [[nodiscard]] std::size_t NextBatchBytes() const;
   void OpenNextBatch(Instant now);
 
-  Membership founders_;  // only for compat/fixed_members.cc: no decision of a replica rests on it
   NodeId self_;
   std::uint32_t alpha_;
   std::size_t batch_bytes_max_;
@@ -303,7 +289,7 @@ PAXOS_SERIALIZE(Idle);
 PAXOS_SERIALIZE(KnownChosen, prefix, forgotten);
 PAXOS_SERIALIZE(Preparing, ballot, promises, recovered, known_chosen);
 PAXOS_SERIALIZE(Unprepared, from, promises, asked, tries);
-PAXOS_SERIALIZE(InFlight, entry, votes, sent, resent, callers, bytes_ahead, missing);
+PAXOS_SERIALIZE(InFlight, entry, votes, sent, callers, bytes_ahead, missing);
 PAXOS_SERIALIZE(Leading, ballot, first_slot, last_recovered, next_slot, recovered, window,
                 window_bytes, log_time_then, since, unprepared, window_bytes_limit,
                 batch_bytes_limit);

@@ -5,8 +5,7 @@
 namespace paxos {
 
 Election::Election(const ReplicaOptions& options, Instant now)
-    : founders_(options.membership),
-      self_(options.self),
+    : self_(options.self),
       timeout_min_(options.election_timeout_min),
       timeout_max_(options.election_timeout_max),
       handicap_(options.election_handicap),

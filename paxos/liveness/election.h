@@ -69,11 +69,6 @@ class Election {
   // Fewer than a quorum of `members` acknowledged within the longest election time-out.
   [[nodiscard]] bool HasLostQuorum(const Membership& members, Instant now) const;
 
-  // ---- for programs of earlier releases, in compat/fixed_members.cc
-  bool OnPreVoteReply(NodeId from, const PreVoteReply& reply);
-  void OnLeading(Instant now);
-  [[nodiscard]] bool HasLostQuorum(Instant now) const;
-
   friend bool operator==(const Election&, const Election&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, Election& e, unsigned /*version*/) {
@@ -90,7 +85,6 @@ class Election {
     return leader_ ? detail::GraceOf(heard_, pings_.Until(*leader_)) : Duration{};
   }
 
-  Membership founders_;  // only for compat/fixed_members.cc: no decision of a replica rests on it
   NodeId self_;
   Duration timeout_min_;
   Duration timeout_max_;

@@ -80,13 +80,6 @@ class Heartbeats {
     return prefix;
   }
 
-  // For programs of earlier releases. A replica drops the whole object with its leadership.
-  void Stop() {
-    next_ = kNever;
-    sent_.clear();
-    rest_.reset();
-  }
-
   friend bool operator==(const Heartbeats&, const Heartbeats&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, Heartbeats& h, unsigned /*version*/) {

@@ -32,9 +32,6 @@ class Followers {
   void OnGone(NodeId node) {
     if (const auto found = seen_.find(node); found != seen_.end()) found->second.keeps_up = false;
   }
-  // For programs of earlier releases. A replica drops the whole object with its leadership.
-  void Clear() { seen_.clear(); }
-
   [[nodiscard]] bool IsReady(Instant now, NodeId node) const {
     const auto found = seen_.find(node);
     return found != seen_.end() && found->second.keeps_up &&

@@ -96,9 +96,6 @@ class ReadLease {
   void OnGrant(NodeId from, Instant sent, Duration lease);
   // Whether a quorum of `voters` is certain to be bound at `now`.
   [[nodiscard]] bool IsHeld(const Membership& voters, Instant now) const;
-  // For programs of earlier releases. A replica drops the whole object with its leadership.
-  void GiveUp() { until_.clear(); }
-
   friend bool operator==(const ReadLease&, const ReadLease&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, ReadLease& l, unsigned /*version*/) {

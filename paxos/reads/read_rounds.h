@@ -56,13 +56,6 @@ class ReadRounds {
         Named("tagged", r.tagged_) & Named("count", r.count_);
   }
 
- protected:
-  // Rounds are counted from the beginning again.
-  void ForgetAcks() {
-    round_ = 0;
-    acked_.clear();
-  }
-
  private:
   struct Round {
     std::uint64_t number = 0;

@@ -162,9 +162,9 @@ class Fingerprinter {
         "configurations",  "election",        "vote_batch",
         "reads",           "beats",           "heard_durable",
         "disk_busy_since", "unfinished",      "unfinished_bytes",
-        "orphans",         "resent",          "tries",
-        "due_at",          "milestones",      "delivered_bytes",
-        "forgotten_bytes", "log_needed_until"};
+        "orphans",         "tries",           "due_at",
+        "milestones",      "delivered_bytes", "forgotten_bytes",
+        "log_needed_until"};
     if (name == "highest_seen") return from_.campaigns == Campaigns::kOver;
     return std::find(kLeftOut.begin(), kLeftOut.end(), name) != kLeftOut.end();
   }

@@ -341,28 +341,6 @@ TEST_F(ProposerTest, CountsVotesByTheMembersThatItIsGiven) {
   EXPECT_EQ(proposer_.OnAccepted(others, n4, accepted), (ChosenEntry{S(1), w}));
 }
 
-TEST_F(ProposerTest, CountsByTheMembersOfItsOptionsIfItIsGivenNone) {
-  options_.membership = Membership({n1, n4, n5});
-  Proposer proposer(options_, {});
-  proposer.StartCampaign({});
-  for (const NodeId node : {n1, n2}) proposer.OnPromise(node, Promising(B(1, 1)));
-  EXPECT_FALSE(proposer.HasPromiseQuorum());
-  proposer.OnPromise(n4, Promising(B(1, 1), {{S(1), B(1, 3), w}}));
-  EXPECT_TRUE(proposer.HasPromiseQuorum());
-  proposer.Lead(Slot{}, {});
-  proposer.OpenSlots(now_, {});
-  proposer.TakeSendings();
-  proposer.SendAgainTo(n2);
-  EXPECT_EQ(proposer.TakeSendings().size(), 0U);
-  proposer.SendAgainTo(n4);
-  EXPECT_EQ(proposer.TakeSendings().size(), 1U);
-  proposer.Retransmit(now_ + options_.retransmit_interval);
-  EXPECT_EQ(proposer.TakeSendings().size(), 3U);
-  for (const NodeId node : {n1, n2})
-    EXPECT_EQ(proposer.OnAccepted(node, Accepted{B(1, 1), S(1)}), std::nullopt);
-  EXPECT_EQ(proposer.OnAccepted(n5, Accepted{B(1, 1), S(1)}), (ChosenEntry{S(1), w}));
-}
-
 TEST_F(ProposerTest, SlotsMayBeChosenInAnyOrder) {
   Lead({{S(1), B(1, 1), v}, {S(2), B(1, 3), w}});
   Open();
@@ -384,64 +362,67 @@ TEST_F(ProposerTest, ASlotBelowThePrefixLeavesTheWindowWithItsCallers) {
 
 // ---- sending again [P2]
 
-TEST_F(ProposerTest, RetransmitsTheSameEntryToWhoHasNotAnswered) {
+class RepeatedAcceptTest : public ProposerTest {
+ protected:
+  using Sendings = std::vector<Proposer::Sending>;
+
+  // `voter` answers a heartbeat that has left after all Accepts, and takes those up to `reach`.
+  void Drain(NodeId voter, Slot reach = S(9)) {
+    now_ += 1ms;
+    proposer_.OnLinkDrained(configurations_, now_, {voter, now_, reach});
+  }
+  Sendings RepeatedAfter(Duration time) {
+    now_ += time;
+    proposer_.RepeatDueAccepts(configurations_, now_);
+    return proposer_.TakeSendings();
+  }
+
+  const Configurations configurations_{options_.alpha, kMembers};
+};
+
+TEST_F(RepeatedAcceptTest, TheSameEntryGoesToWhoHasGotItAndNotAnswered) {
   Lead({{S(1), B(1, 3), w}});
   Open();
   Accepting(n2, S(1));
-  now_ += options_.retransmit_interval;
-  proposer_.Retransmit(kMembers, now_);
-  EXPECT_EQ(proposer_.TakeSendings(),
-            (std::vector<Proposer::Sending>{{n1, S(1), w}, {n3, S(1), w}}));
+  for (const NodeId voter : {n2, n3}) Drain(voter);
+  EXPECT_EQ(RepeatedAfter(options_.retransmit_interval), (Sendings{{n3, S(1), w}}));
 }
 
-TEST_F(ProposerTest, RetransmitsNothingEarlyAndNothingChosen) {
+TEST_F(RepeatedAcceptTest, NothingIsRepeatedEarlyAndNothingChosen) {
   Lead({{S(1), B(1, 1), v}, {S(2), B(1, 3), w}});
   Open();
-  proposer_.Retransmit(kMembers, now_ + options_.retransmit_interval - 1ns);
-  EXPECT_TRUE(proposer_.TakeSendings().empty());
+  Drain(n3);
+  EXPECT_EQ(RepeatedAfter(options_.retransmit_interval - 1ns), Sendings{});
+  Accepting(n1, S(2));
   Accepting(n2, S(2));
-  Accepting(n3, S(2));
-  proposer_.Retransmit(kMembers, now_ + options_.retransmit_interval);
-  for (const Proposer::Sending& sending : proposer_.TakeSendings()) EXPECT_EQ(sending.slot, S(1));
+  EXPECT_EQ(RepeatedAfter(1ns), (Sendings{{n3, S(1), v}}));
 }
 
-TEST_F(ProposerTest, WaitsAgainAfterARetransmission) {
+TEST_F(RepeatedAcceptTest, TimeAloneRepeatsNothing) {
   Lead({{S(1), B(1, 1), v}});
   Open();
-  now_ += options_.retransmit_interval;
-  proposer_.Retransmit(kMembers, now_);
-  proposer_.TakeSendings();
-  proposer_.Retransmit(kMembers, now_ + 1ms);
-  EXPECT_TRUE(proposer_.TakeSendings().empty());
+  EXPECT_EQ(RepeatedAfter(1h), Sendings{});
+  Drain(n3);
+  EXPECT_EQ(RepeatedAfter(options_.retransmit_interval).size(), 1U);
+  EXPECT_EQ(RepeatedAfter(1h), Sendings{});
 }
 
-// Four election time-outs bound it.
-TEST_F(ProposerTest, WaitsTwiceAsLongAfterEachRetransmission) {
+TEST_F(RepeatedAcceptTest, AVoterThatCannotTakeTheAcceptYetGetsMoreTime) {
   Lead({{S(1), B(1, 1), v}});
   Open();
-  proposer_.TakeSendings();
-  Duration most{};
-  for (Duration wait = options_.retransmit_interval; wait < 1h; wait *= 2) {
-    const Instant sent = now_;
-    do {
-      now_ += 10ms;
-      proposer_.Retransmit(kMembers, now_);
-    } while (proposer_.TakeSendings().empty());
-    most = std::max(most, now_ - sent);
-    EXPECT_EQ(now_ - sent, std::min(wait, most));
-  }
-  EXPECT_GE(most, 2 * options_.election_timeout_max);
-  EXPECT_LE(most, 4 * options_.election_timeout_max);
+  Drain(n3, Slot{});
+  EXPECT_EQ(RepeatedAfter(2 * options_.election_timeout_max - 1ns), Sendings{});
+  EXPECT_EQ(RepeatedAfter(1ns), (Sendings{{n3, S(1), v}}));
 }
 
-TEST_F(ProposerTest, ANewLinkGetsAtOnceWhatItsPeerHasNotAccepted) {
+TEST_F(RepeatedAcceptTest, ANewLinkGetsAtOnceWhatItsPeerHasNotAccepted) {
   Lead({{S(1), B(1, 1), v}, {S(2), B(1, 3), w}});
   Open();
   proposer_.TakeSendings();
   Accepting(n2, S(1));
-  proposer_.SendAgainTo(kMembers, n2);
+  proposer_.SendAgainTo(configurations_, n2);
   EXPECT_EQ(proposer_.TakeSendings(), (std::vector<Proposer::Sending>{{n2, S(2), w}}));
-  proposer_.SendAgainTo(kMembers, kStranger);
+  proposer_.SendAgainTo(configurations_, kStranger);
   EXPECT_TRUE(proposer_.TakeSendings().empty());
 }
 

@@ -168,21 +168,6 @@ TEST_F(ElectionTest, CountsAcksByTheMembersThatItIsGiven) {
   EXPECT_TRUE(election_.HasLostQuorum(Membership({n1, n4, n5}), kStart));
 }
 
-TEST_F(ElectionTest, CountsByTheMembersOfItsOptionsIfItIsGivenNone) {
-  options_.membership = Membership({n1, n4, n5});
-  Election election(options_, kStart);
-  election.StartPreVote(kStart, B(3, 1));
-  EXPECT_FALSE(election.OnPreVoteReply(n1, Yes(B(3, 1))));
-  EXPECT_FALSE(election.OnPreVoteReply(n2, Yes(B(3, 1))));
-  EXPECT_TRUE(election.OnPreVoteReply(n4, Yes(B(3, 1))));
-  election.OnLeading(kStart);
-  const Instant later = kStart + options_.election_timeout_max + 1ns;
-  election.OnAck(later, n1);
-  EXPECT_TRUE(election.HasLostQuorum(later));
-  election.OnAck(later, n5);
-  EXPECT_FALSE(election.HasLostQuorum(later));
-}
-
 TEST_F(ElectionTest, AStrangersAckKeepsNobodyInOffice) {
   election_.OnLeading(kMembers, kStart);
   const Instant later = kStart + 2 * options_.election_timeout_max;

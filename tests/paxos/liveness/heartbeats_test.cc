@@ -57,11 +57,5 @@ TEST_F(HeartbeatsTest, ForgetsRoundsWhoseAcksWouldComeTooLate) {
   EXPECT_EQ(heartbeats_.WhenSent(2), kStart + memory);
 }
 
-TEST_F(HeartbeatsTest, NothingOfALeadershipIsLeftAfterItsEnd) {
-  heartbeats_.OnSent(kStart, 1);
-  heartbeats_.Stop();
-  EXPECT_EQ(heartbeats_, Heartbeats(options_));
-}
-
 }  // namespace
 }  // namespace paxos::heartbeats_test

@@ -103,8 +103,6 @@ TEST(ReadLeaseTest, L1_LastsWhileTheGrantsOfAQuorumOfTheGivenVotersDo) {
   const Instant end = At(1s) + ReadLease::TrustedPartOf(200ms);
   EXPECT_TRUE(lease.IsHeld(kMembers, end - 1ns));
   EXPECT_FALSE(lease.IsHeld(kMembers, end));
-  lease.GiveUp();
-  EXPECT_FALSE(lease.IsHeld(kMembers, At(1s)));
 }
 
 TEST(ReadLeaseTest, AGrantForAForgottenHeartbeatCountsForNothing) {

@@ -1,4 +1,4 @@
-#include "paxos/compat/reads.h"
+#include "paxos/reads/read_rounds.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos::reads_test {
+namespace paxos::read_rounds_test {
 namespace {
 
 using namespace values;
@@ -17,13 +17,13 @@ using Asked = std::vector<ReadAsked>;
 
 constexpr bool kMayServe = true;
 
-class ReadsTest : public testing::Test {
+class ReadRoundsTest : public testing::Test {
  protected:
   ReplicaOptions options_ = NodeOf(n1);
-  Reads reads_{options_};
+  detail::ReadRounds reads_{options_};
 };
 
-TEST_F(ReadsTest, AQuorumConfirmsTheReadsOfItsRound) {
+TEST_F(ReadRoundsTest, AQuorumConfirmsTheReadsOfItsRound) {
   reads_.Ask(r1);
   const auto round = reads_.BeginRound();
   reads_.OnAck(n1, round);
@@ -33,7 +33,7 @@ TEST_F(ReadsTest, AQuorumConfirmsTheReadsOfItsRound) {
   EXPECT_EQ(reads_.TakeConfirmed(kMembers, kMayServe), Asked{});
 }
 
-TEST_F(ReadsTest, ARoundThatBeganBeforeTheReadConfirmsNothing) {
+TEST_F(ReadRoundsTest, ARoundThatBeganBeforeTheReadConfirmsNothing) {
   const auto earlier = reads_.BeginRound();
   reads_.Ask(r1);
   reads_.BeginRound();
@@ -41,7 +41,7 @@ TEST_F(ReadsTest, ARoundThatBeganBeforeTheReadConfirmsNothing) {
   EXPECT_EQ(reads_.TakeConfirmed(kMembers, kMayServe), Asked{});
 }
 
-TEST_F(ReadsTest, ALaterRoundConfirmsAsWell) {
+TEST_F(ReadRoundsTest, ALaterRoundConfirmsAsWell) {
   reads_.Ask(r1);
   reads_.BeginRound();
   const auto later = reads_.BeginRound();
@@ -50,7 +50,7 @@ TEST_F(ReadsTest, ALaterRoundConfirmsAsWell) {
   EXPECT_EQ(reads_.TakeConfirmed(kMembers, kMayServe), Asked{r1});
 }
 
-TEST_F(ReadsTest, OneRoundServesEveryReadThatWaitedForIt) {
+TEST_F(ReadRoundsTest, OneRoundServesEveryReadThatWaitedForIt) {
   reads_.Ask(r1);
   reads_.Ask(r2);
   const auto round = reads_.BeginRound();
@@ -59,7 +59,7 @@ TEST_F(ReadsTest, OneRoundServesEveryReadThatWaitedForIt) {
   EXPECT_EQ(reads_.TakeConfirmed(kMembers, kMayServe), (Asked{r1, r2}));
 }
 
-TEST_F(ReadsTest, ServesNothingBeforeThePrefixCoversWhatWasRecovered) {
+TEST_F(ReadRoundsTest, ServesNothingBeforeThePrefixCoversWhatWasRecovered) {
   reads_.Ask(r1);
   const auto round = reads_.BeginRound();
   reads_.OnAck(n1, round);
@@ -68,7 +68,7 @@ TEST_F(ReadsTest, ServesNothingBeforeThePrefixCoversWhatWasRecovered) {
   EXPECT_EQ(reads_.TakeConfirmed(kMembers, kMayServe), Asked{r1});
 }
 
-TEST_F(ReadsTest, CountsNoAckOfAStrangerTwiceOrAhead) {
+TEST_F(ReadRoundsTest, CountsNoAckOfAStrangerTwiceOrAhead) {
   reads_.Ask(r1);
   const auto round = reads_.BeginRound();
   reads_.OnAck(n2, round);
@@ -78,7 +78,7 @@ TEST_F(ReadsTest, CountsNoAckOfAStrangerTwiceOrAhead) {
   EXPECT_EQ(reads_.TakeConfirmed(kMembers, kMayServe), Asked{});
 }
 
-TEST_F(ReadsTest, CountsAcksByTheMembersThatItIsGiven) {
+TEST_F(ReadRoundsTest, CountsAcksByTheMembersThatItIsGiven) {
   const Membership others({n2, n3, n4});
   reads_.Ask(r1);
   const auto round = reads_.BeginRound();
@@ -88,19 +88,7 @@ TEST_F(ReadsTest, CountsAcksByTheMembersThatItIsGiven) {
   EXPECT_EQ(reads_.TakeConfirmed(others, kMayServe), Asked{r1});
 }
 
-TEST_F(ReadsTest, CountsAcksByTheMembersOfItsOptionsIfItIsGivenNone) {
-  options_.membership = Membership({n1, n4, n5});
-  Reads reads(options_);
-  reads.Ask(r1);
-  EXPECT_TRUE(reads.WantsRound());
-  const auto round = reads.BeginRound();
-  for (const NodeId node : {n1, n2}) reads.OnAck(node, round);
-  EXPECT_EQ(reads.TakeConfirmed(kMayServe), Asked{});
-  reads.OnAck(n4, round);
-  EXPECT_EQ(reads.TakeConfirmed(kMayServe), Asked{r1});
-}
-
-TEST_F(ReadsTest, AnOldAckTakesNothingBack) {
+TEST_F(ReadRoundsTest, AnOldAckTakesNothingBack) {
   const auto first = reads_.BeginRound();
   reads_.Ask(r1);
   const auto second = reads_.BeginRound();
@@ -110,7 +98,7 @@ TEST_F(ReadsTest, AnOldAckTakesNothingBack) {
   EXPECT_EQ(reads_.TakeConfirmed(kMembers, kMayServe), Asked{r1});
 }
 
-TEST_F(ReadsTest, WantsOneRoundAtATime) {
+TEST_F(ReadRoundsTest, WantsOneRoundAtATime) {
   EXPECT_FALSE(reads_.WantsRound(kMembers));
   reads_.Ask(r1);
   EXPECT_TRUE(reads_.WantsRound(kMembers));
@@ -122,35 +110,35 @@ TEST_F(ReadsTest, WantsOneRoundAtATime) {
   EXPECT_TRUE(reads_.WantsRound(kMembers));
 }
 
-TEST_F(ReadsTest, RefusesMoreThanItsBound) {
+TEST_F(ReadRoundsTest, RefusesMoreThanItsBound) {
   options_.reads_max = 1;
-  Reads one(options_);
+  detail::ReadRounds one(options_);
   EXPECT_EQ(one.Ask(r1), std::nullopt);
   EXPECT_EQ(one.Ask(r2), Refusal::kOverloaded);
 }
 
-TEST_F(ReadsTest, GivesUpAllThatWaitWhenLeadershipEnds) {
+TEST_F(ReadRoundsTest, GivesUpAllThatWaitWhenLeadershipEnds) {
   reads_.Ask(r1);
   const auto round = reads_.BeginRound();
   reads_.Ask(r2);
-  EXPECT_EQ(reads_.Abandon(), (Asked{r1, r2}));
+  EXPECT_EQ(reads_.TakeAll(), (Asked{r1, r2}));
   EXPECT_FALSE(reads_.WantsRound(kMembers));
   reads_.OnAck(n1, round);
   reads_.OnAck(n2, round);
   EXPECT_EQ(reads_.TakeConfirmed(kMembers, kMayServe), Asked{});
 }
 
-TEST_F(ReadsTest, AsksAgainWithinItsBoundAfterGivingUp) {
+TEST_F(ReadRoundsTest, AsksAgainWithinItsBoundAfterGivingUp) {
   options_.reads_max = 1;
-  Reads one(options_);
+  detail::ReadRounds one(options_);
   one.Ask(r1);
-  one.Abandon();
+  one.TakeAll();
   EXPECT_EQ(one.Ask(r2), std::nullopt);
 }
 
-TEST_F(ReadsTest, AnsweredReadsMakeRoom) {
+TEST_F(ReadRoundsTest, AnsweredReadsMakeRoom) {
   options_.reads_max = 1;
-  Reads one(options_);
+  detail::ReadRounds one(options_);
   one.Ask(r1);
   const auto round = one.BeginRound();
   one.OnAck(n1, round);
@@ -159,7 +147,7 @@ TEST_F(ReadsTest, AnsweredReadsMakeRoom) {
   EXPECT_EQ(one.Ask(r2), std::nullopt);
 }
 
-TEST_F(ReadsTest, WantsNoRoundWhileOneIsOutThoughAnEarlierOneIsConfirmed) {
+TEST_F(ReadRoundsTest, WantsNoRoundWhileOneIsOutThoughAnEarlierOneIsConfirmed) {
   reads_.Ask(r1);
   const auto first = reads_.BeginRound();
   reads_.OnAck(n1, first);
@@ -173,4 +161,4 @@ TEST_F(ReadsTest, WantsNoRoundWhileOneIsOutThoughAnEarlierOneIsConfirmed) {
 }
 
 }  // namespace
-}  // namespace paxos::reads_test
+}  // namespace paxos::read_rounds_test
