@@ -114,9 +114,10 @@ class CallArchive {
   template <class T>
   static constexpr unsigned VersionOf() {
     constexpr unsigned kVersion = boost::serialization::version<T>::value;
-    static_assert(kVersion < kProgramLevel,
-                  "BOOST_CLASS_VERSION N of a call or reply takes effect at machine level N + 1: "
-                  "give your machine `static constexpr std::uint32_t kLevel` of at least that");
+    static_assert(
+        kVersion < kProgramLevel,
+        "BOOST_CLASS_VERSION N of a call, reply or answer takes effect at machine level "
+        "N + 1: give your machine `static constexpr std::uint32_t kLevel` of at least that");
     return kVersion;
   }
 

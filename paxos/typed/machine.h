@@ -105,15 +105,8 @@ class Typed final : public ServiceMachine {
         std::string written{detail::kUnderstood};
         auto cursor = agreed_.CursorAt(&detail::ProgramShapes::questions, question->index(),
                                        &detail::KindShape::reply);
-        detail::CallWriter<detail::kAnyLevel> writer(&written, level, cursor ? &*cursor : nullptr);
+        detail::CallWriter<kLevel> writer(&written, level, cursor ? &*cursor : nullptr);
         if constexpr (!detail::IsRetired<Asked>()) writer << logic().Answer(each);
-        // Release 0.3 has allowed it, so it cannot be a static_assert as for replies.
-        if (writer.newest_version() >= kLevel && tell_) {
-          std::exchange(tell_, nullptr)(
-              "an answer has BOOST_CLASS_VERSION N, and the machine no kLevel of N + 1. Older "
-              "clients cannot read it, and its new fields will be missing while servers are "
-              "upgraded to a higher kLevel. Raise kLevel");
-        }
         return written;
       };
       if (question) return std::visit(answer, *question);

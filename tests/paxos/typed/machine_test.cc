@@ -153,19 +153,6 @@ struct Answering : second::Counter {
   [[nodiscard]] static second::Sum Answer(const auto& /*question*/) { return {3, 4}; }
 };
 
-struct Forgetful : first::Counter {
-  using Question = int;
-  [[nodiscard]] static second::Sum Answer(int /*question*/) { return {3, 4}; }
-};
-
-TEST(TypedMachineTest, U1_AnAnswerAboveTheLevelOfItsMachineIsPointedOut) {
-  Typed<Forgetful> machine;
-  std::string told;
-  machine.TellMistakesTo([&](const std::string& line) { told = line; });
-  EXPECT_EQ(DecodeReply<second::Sum>(machine.Answer(EncodeQuestion<Forgetful>(0)))->calls, 4);
-  EXPECT_NE(told.find("Raise kLevel"), std::string::npos);
-}
-
 TEST(TypedMachineTest, U1_QuestionsAndAnswersKeepToTheLevel) {
   const auto answer = [](std::uint32_t level, const auto& question) {
     return Typed<Answering>().AnswerAtLevels({.machine = level},
