@@ -152,7 +152,7 @@ struct Request {
   friend bool operator==(const Request&, const Request&) = default;
 };
 
-// The words of refusals, for people and for released clients. Programs ask paxos::ReasonOf.
+// The words of refusals, for people. Programs ask paxos::ReasonOf.
 // How a refusal begins that an operator can end, by making room in the log.
 inline constexpr std::string_view kLogIsFull = "the log is full";
 // And one that ends when every server runs a version that knows the request [U1].

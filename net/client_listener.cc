@@ -20,6 +20,10 @@ void ClientListener::Client::ReadRequestsOf(std::uint32_t bytes_max) {
   connection_->Admit(FrameLimits(listener_->limits_).SetCap(FrameType::kClientRequest, bytes_max));
 }
 
+void ClientListener::Client::NoteRefusal(const Status& why) {
+  listener_->TellIfCutOff(connection_->remote(), why, " not served ");
+}
+
 Status ClientListener::Client::OnLeaderAsked() {
   follows_leader_ = IsAdmitted();
   connection_->Send(
@@ -66,7 +70,7 @@ Status ClientListener::Client::OnComparison(std::string_view payload) {
   return Status::Ok();
 }
 
-// The frame's group has the reason of a refusal. Released clients do not look at it.
+// The frame's group has the reason of a refusal.
 void ClientListener::Client::Send(const paxos::detail::BackupPart& part, ErrorReason reason) {
   makes_backup_ = true;
   connection_->Send(FrameType::kBackupPart, static_cast<std::uint32_t>(reason), part);

@@ -27,6 +27,8 @@ class ClientListener final : private ListenerEvents {
     [[nodiscard]] bool makes_backup() const { return makes_backup_; }
     // In place of the cap that the port's greeting has.
     void ReadRequestsOf(std::uint32_t bytes_max);
+    // Tells OnCutOff that the client is not served, although its connection stays.
+    void NoteRefusal(const Status& why);
 
    private:
     friend class ClientListener;

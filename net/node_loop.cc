@@ -205,6 +205,8 @@ Levels NodeLoop::Understood() const { return node_.replica().options().announced
 
 Levels NodeLoop::Required() const { return node_.replica().upgrade().required(); }
 
+Levels NodeLoop::Floor() const { return node_.replica().options().floor; }
+
 void NodeLoop::OnPeerLevels(NodeId peer, const Levels& levels) { node_.OnPeerLevels(peer, levels); }
 
 void NodeLoop::OnPeerVersion(std::uint64_t version) { node_.OnPeerVersion(version); }

@@ -77,6 +77,7 @@ class NodeLoop : public TurnHandler, public PeerEvents {
   void OnOtherInstance(NodeId peer) override;
   [[nodiscard]] Levels Understood() const override;
   [[nodiscard]] Levels Required() const override;
+  [[nodiscard]] Levels Floor() const override;
   void OnPeerLevels(NodeId peer, const Levels& levels) override;
   void OnPeerVersion(std::uint64_t version) override;
   [[nodiscard]] PersistSeq Durable() const override;

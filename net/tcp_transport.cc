@@ -8,10 +8,6 @@
 namespace paxos::net {
 namespace {
 
-// An older program takes any new connection in place of its link, even one that crossed its own
-// dial. It is dialed only when it has been away for so long that its successor may not know us.
-constexpr Duration kDialOlderAfter = std::chrono::seconds{30};
-
 Status CheckOwnCertificate(const TcpTransportOptions& options) {
   if (options.tls == nullptr) return Status::Ok();
   const Certified self{
@@ -37,7 +33,7 @@ TcpTransport::TcpTransport(Runtime& runtime, const TcpTransportOptions& options)
       arrivals_(runtime, options.greeting_time_max, *this) {
   if (options_.seed == 0) options_.seed = DrawFromSystem();
   if (options_.start_nonce == 0) options_.start_nonce = Mix(options_.seed, 0);
-  if (options_.serials_from)
+  if (options_.has_serials)
     options_.start_nonce = std::uint64_t{options_.serial} << 32 | options_.start_nonce >> 32;
   for (const auto& [id, address] : options_.peers) List(id, {.address = address, .votes = true});
   NoteVoters();
@@ -180,11 +176,18 @@ void TcpTransport::BeginDialing(NodeId id) {
   const Peer& peer = table_.peers.at(id);
   if (peer.dialer == nullptr) return;
   if (id > options_.self) return peer.dialer->Begin();
-  const bool is_older = peer.greeted && peer.greeted->levels.core < kMembersLevel;
-  peer.dialer->BeginAfter(is_older ? kDialOlderAfter : options_.dial_lower_after);
+  peer.dialer->BeginAfter(options_.dial_lower_after);
 }
 
 std::vector<NodeId> TcpTransport::Guests() const { return table_.Guests(); }
+
+std::map<NodeId, Status> TcpTransport::TooOldPeers() const {
+  std::map<NodeId, Status> refused;
+  for (const auto& [id, peer] : table_.peers)
+    if (peer.listed && !peer.is_up && peer.refusal.reason() == ErrorReason::kOldServers)
+      refused.emplace(id, peer.refusal);
+  return refused;
+}
 
 std::vector<NodeId> TcpTransport::StartingPeers() const {
   std::vector<NodeId> nodes;

@@ -51,6 +51,8 @@ class PeerEvents {
   // What this node's program understands, and what its peers' must [U1].
   [[nodiscard]] virtual Levels Understood() const { return {}; }
   [[nodiscard]] virtual Levels Required() const { return {}; }
+  // ReplicaOptions::floor, which Required includes. It only chooses the words of a refusal.
+  [[nodiscard]] virtual Levels Floor() const { return {}; }
   // What the program of `peer` understands: told before OnLinkUp.
   virtual void OnPeerLevels(NodeId /*peer*/, const Levels& /*levels*/) {}
   // The version of the newest configuration that a peer knows, if it says so: told before OnLinkUp.
@@ -149,10 +151,10 @@ struct TcpTransportOptions {
   std::map<NodeId, PersistSeq> witnessed{};
 
   // Internal. A serial number tells two disks of one node apart, however much they hold [N1]. It
-  // is the upper half of the start nonce, since earlier releases refuse a longer hello. Their
-  // nonces are random throughout, so only those of programs that understand `serials_from` are read
-  // in this way. None: serials are neither said nor compared.
-  std::optional<Levels> serials_from{};
+  // is the upper half of the start nonce, since release 0.6 refuses a longer hello. So the floor
+  // must keep out programs whose nonces are random throughout. False: serials are neither said nor
+  // compared.
+  bool has_serials = false;
   std::uint32_t serial = 0;  // of this node's disk; 0: not known
   // What witnessed_serials() gave before this process began. A hello with another one is refused.
   std::map<NodeId, std::uint32_t> witnessed_serials{};
@@ -209,6 +211,8 @@ class TcpTransport final : public Transport,
   void SetPeers(const Roster& roster);
   // The nodes that have a link and are not listed.
   [[nodiscard]] std::vector<NodeId> Guests() const;
+  // [U1] The listed peers without a link whose version was too old at their last hello, and why.
+  [[nodiscard]] std::map<NodeId, Status> TooOldPeers() const;
 
   // Internal. The peers without a link whose processes are starting (net/starting.h).
   [[nodiscard]] std::vector<NodeId> StartingPeers() const;

@@ -398,17 +398,19 @@ void AddNotedFork(NodeStatus& status) {
   SetVerdict(status, std::move(verdict));
 }
 
+void AddTooOldPeer(NodeStatus& status, NodeId peer, const Status& why) {
+  MemberInfo member{peer};
+  const auto listed = std::ranges::find(status.health.peers, peer, &PeerStatus::node);
+  if (listed != status.health.peers.end()) member.name = listed->name;
+  AddWarning(status, Cause::kUpgrade, "it has refused " + TitleOf(member) + ": " + why.message(),
+             "");
+}
+
 void AddRefusedSnapshot(NodeStatus& status, const Status& why) {
   if (why.ok() || why.reason() == ErrorReason::kNotComparable) return;
   AddWarning(status, Cause::kNoSnapshot,
              "it cannot save its state, so its log is not cut: " + why.message(),
              "Change the state or the program before the log is full");
-}
-
-ServerVerdict VerdictOfOlderServer(const NodeStatus& status) {
-  if (status.health.no_progress.empty()) return {.state = ServerState::kServing, .is_ready = true};
-  return {status.role == NodeRole::kFailed ? ServerState::kFailed : ServerState::kWaiting,
-          status.health.no_progress};
 }
 
 // A fork comes first, since it forbids the replacement that other troubles ask for.

@@ -67,10 +67,10 @@ void AddAge(NodeStatus& status, std::optional<Duration> age,
             std::optional<Duration> check_interval);
 // [C3] An earlier process has met a fork, which the node forgets until it meets the other side.
 void AddNotedFork(NodeStatus& status);
+// [U1] This server has refused `peer`, whose version is too old. `why` says what to do.
+void AddTooOldPeer(NodeStatus& status, NodeId peer, const Status& why);
 // [F1] Why the state machine does not save its state; ok if it does.
 void AddRefusedSnapshot(NodeStatus& status, const Status& why);
-// For the status of a server of release 0.4 or earlier, which sends no verdict.
-ServerVerdict VerdictOfOlderServer(const NodeStatus& status);
 
 // What is known of a server from its directory alone.
 struct DirectoryFacts {

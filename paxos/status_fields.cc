@@ -14,8 +14,6 @@ struct StatusField {
   const char* help = nullptr;
 };
 
-constexpr std::uint32_t kLastTagOfReleasedFrames = 18;
-
 // A tag keeps its name and its type for good, so a struct that grows needs a further row.
 template <class Status, class Each>
 void ForEachStatusField(Status& s, const Each& each) {
@@ -152,12 +150,6 @@ NodeStatus detail::DecodeFields(std::string_view bytes) {
       status.unknown.insert(field.name);
   });
   return status;
-}
-
-void detail::MarkLaterFieldsUnknown(NodeStatus& status) {
-  ForEachStatusField(status, [&](const StatusField& field, const auto& /*value*/) {
-    if (field.tag > kLastTagOfReleasedFrames) status.unknown.insert(field.name);
-  });
 }
 
 }  // namespace paxos

@@ -42,8 +42,6 @@ std::vector<Figure> FiguresOf(const NodeStatus& status);
 std::string EncodeFields(const NodeStatus& status);
 // A field that cannot be read is unknown. Without the bytes of a list of fields, all are.
 NodeStatus DecodeFields(std::string_view bytes);
-// For a status that has come in the frames of release 0.5 or earlier.
-void MarkLaterFieldsUnknown(NodeStatus& status);
 
 // In a description: nothing before kReasonsVersion.
 template <class Archive>

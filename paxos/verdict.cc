@@ -29,11 +29,6 @@ std::string ShortText(VerdictCause cause) {
   return number < kWords.size() ? kWords.at(number) : std::to_string(number);
 }
 
-bool ServerVerdict::Has(VerdictCause cause) const {
-  if (!causes.empty()) return causes.contains(cause);
-  return cause == VerdictCause::kFork && detail::IsReleasedAdviceOnFork(next_step);
-}
-
 ServerVerdict detail::VerdictFor(ServerState state, VerdictCause cause, std::string reason,
                                  std::string next_step) {
   return {state, std::move(reason), std::move(next_step), false, {cause}};

@@ -77,11 +77,10 @@ struct ServerVerdict {
   // Whether clients should be sent here. A server stays ready in a trouble that no other server
   // would spare them, such as overload or a full log.
   bool is_ready = false;
-  // One for each trouble in `reason`. Empty from a server of release 0.5 or earlier.
+  // One for each trouble in `reason`.
   std::set<VerdictCause> causes{};
 
-  // Of an older server it can tell only kFork.
-  [[nodiscard]] bool Has(VerdictCause cause) const;
+  [[nodiscard]] bool Has(VerdictCause cause) const { return causes.contains(cause); }
   // The causes follow from the rest.
   friend bool operator==(const ServerVerdict& a, const ServerVerdict& b) {
     return a.state == b.state && a.reason == b.reason && a.next_step == b.next_step &&

@@ -201,8 +201,7 @@ struct ClientOptions {
   std::shared_ptr<detail::SharedConnections> shared{};
 
   // A larger call or question is refused at once. Raise it to no more than all servers take
-  // (ServiceOptions::call_bytes_max). A server refuses a call that fits none
-  // of its slots. Raise it only when no server runs 0.5, which would close the connection.
+  // (ServiceOptions::call_bytes_max). A server refuses a call that fits none of its slots.
   std::size_t call_bytes_max = std::size_t{128} << 10;
 };
 

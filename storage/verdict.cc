@@ -2,8 +2,6 @@
 
 #include <charconv>
 
-#include "paxos/reasons.h"
-
 namespace paxos::storage {
 namespace {
 
@@ -26,11 +24,12 @@ Status CheckVerdict(const std::string& directory) {
   const std::string words = why->substr(0, why->find('\n'));
   const std::string rest = why->substr(std::min(words.size() + 1, why->size()));
   std::uint8_t number = 0;
-  std::optional<ErrorReason> stated;
+  const Status condemned(ErrorCode::kDamaged, words);
   if (std::from_chars(rest.data(), rest.data() + rest.size(), number).ec == std::errc())
-    stated = ErrorReason{number};
-  return Status(ErrorCode::kDamaged, words)
-      .WithReason(paxos::detail::ReasonOr(stated, paxos::detail::Said::kCondemnation, words));
+    return condemned.WithReason(ErrorReason{number});
+  // Releases up to 0.5 have written only the words.
+  const bool was_empty = words.find("holds writes up to 0,") != std::string::npos;
+  return was_empty ? condemned.WithReason(ErrorReason::kEmptyDisk) : condemned;
 }
 
 }  // namespace paxos::storage

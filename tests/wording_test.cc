@@ -18,15 +18,12 @@ namespace fs = std::filesystem;
 
 // The files that read messages, and in how many places.
 const std::map<std::string, int> kReaders{
-    // The words of earlier releases, and those that the program of a SessionClient names.
-    {"paxos/reasons.cc", 1},
-    {"paxos/session/client.cc", 1},
     // One file for each library.
     {"storage/log/leveldb_terms.cc", 2},
     {"storage/sqlite/forbidden_words.h", 2},
     // No messages of ours: formats on disk, and what Redisson publishes.
     {"lockservice/doors/redis/locks/subscriptions.cc", 1},
-    {"storage/verdict.cc", 1},
+    {"storage/verdict.cc", 2},
     {"storage/identity.cc", 2},
     // These only shape a message for people: they add advice, or leave out what would be said
     // twice.

@@ -245,10 +245,8 @@ void Client::OnConnected(Instant now, LinkId link) {
   Advance(now);
 }
 
-void Client::OnConnected(Instant now, LinkId link, std::uint32_t server_level) {
-  using paxos::detail::ServerKind;
-  calls_.OnConnected(
-      link, server_level < kTiesClientLevel ? ServerKind::kOlder : ServerKind::kChecksTies);
+void Client::OnConnectedWithTies(Instant now, LinkId link) {
+  calls_.OnConnectedWithTies(link);
   Advance(now);
 }
 

@@ -160,9 +160,9 @@ class Client {
 
   // ---- from the network
   void OnConnected(paxos::Instant now, LinkId link);
-  // With the client level that the server's hello says. Only then is the session tied to its
-  // cluster (paxos/session/tie.h).
-  void OnConnected(paxos::Instant now, LinkId link, std::uint32_t server_level);
+  // For a server of the lock service. Only then is the session tied to its cluster
+  // (paxos/session/tie.h).
+  void OnConnectedWithTies(paxos::Instant now, LinkId link);
   // Or could not be connected.
   void OnDisconnected(paxos::Instant now, LinkId link);
   void OnResponse(paxos::Instant now, LinkId link, const Response& response);

@@ -154,7 +154,7 @@ void ClientLoop::StartDial(const Connect& connect) {
   if (near_port_) {
     connection_.Close();
     was_connected_ = true;
-    return client_.OnConnected(Now(), link_.link, kClientLevel);
+    return client_.OnConnectedWithTies(Now(), link_.link);
   }
   connection_.Open(connect);
 }
@@ -183,7 +183,7 @@ Status ClientLoop::OnConnected(Connection& connection, const Hello& theirs) {
   may_introduce_ = theirs.levels.machine >= kOriginsClientLevel;
   may_ask_for_members_ = theirs.levels.machine >= kMembersClientLevel;
   if (std::exchange(cluster_, theirs.cluster) != theirs.cluster) members_version_ = 0;
-  client_.OnConnected(Now(), link_.link, theirs.levels.machine);
+  client_.OnConnectedWithTies(Now(), link_.link);
   return Status::Ok();
 }
 

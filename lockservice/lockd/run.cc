@@ -79,8 +79,7 @@ ShellOptions ShellOf(const RunPlan& plan, Protection& protection, const ServeFla
       .listen = plan.listen_peer,
       .admits_plain = protection.admits_plain(),
       .spare_delay = std::chrono::milliseconds{flags.spare_delay_ms},
-      // The programs that understand this level are those that have serials.
-      .serials_from = paxos::Levels{.core = paxos::kMembersLevel, .machine = kRenewalsLevel}};
+      .has_serials = true};
   for (const ClusterNode& node : plan.nodes) {
     if (node.id != plan.self.id) transport.peers[node.id] = node.peer;
   }

@@ -97,7 +97,6 @@ Instant LeaderConnection::EndTurn(Instant now) {
 }
 
 SilenceWatch::Advice LeaderConnection::Advise(Instant now) {
-  if (server_ && !TellsOfLeaders(*server_)) return {};
   paxos::detail::Expectation expected = client_.Expect();
   if (is_connected()) {
     const bool is_at_follower = known_.leader != NodeId{} && known_.leader != server_->node;

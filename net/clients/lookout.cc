@@ -89,7 +89,7 @@ void Lookout::Ask() {
 }
 
 Status Lookout::OnConnected(Connection& connection, const Hello& theirs) {
-  if (!TellsOfLeaders(theirs) || !events_.is_of_use(theirs))
+  if (!CheckRelease(theirs).ok() || !events_.is_of_use(theirs))
     return {ErrorCode::kNotFound, "this server is of no use as a lookout"};
   if (Status admitted = access_.LogIn(connection, theirs); !admitted.ok()) return admitted;
   server_ = theirs;

@@ -20,10 +20,20 @@
 
 namespace paxos::net::detail {
 
-// A server says this core level in its hello to a client. It would close the connection otherwise.
+// The core level that a server of 0.6 or later says in its hello to a client. Older ones say 1.
 inline constexpr std::uint32_t kLeaderNewsLevel = 9;
 
-inline bool TellsOfLeaders(const Hello& server) { return server.levels.core >= kLeaderNewsLevel; }
+// What a client makes of a server that is older than 0.6.
+inline Status ServerIsTooOld() {
+  return Status(ErrorCode::kForeign,
+                "the server runs a release older than 0.6, which this client does not work with. "
+                "Upgrade the servers first, or use a client of their release")
+      .WithReason(ErrorReason::kOldServers);
+}
+
+inline Status CheckRelease(const Hello& server) {
+  return server.levels.core >= kLeaderNewsLevel ? Status::Ok() : ServerIsTooOld();
+}
 
 struct RelayRequest {
   // Where the client has been told that the leader is. A server only compares it with what it knows

@@ -20,7 +20,7 @@ void RelayDial::Begin(const std::string& server) {
 }
 
 Status RelayDial::OnConnected(Connection& connection, const Hello& theirs) {
-  if (!TellsOfLeaders(theirs)) return {ErrorCode::kNotFound, "this server is too old to relay"};
+  if (Status release = CheckRelease(theirs); !release.ok()) return release;
   if (Status admitted = access_.LogIn(connection, theirs); !admitted.ok()) return admitted;
   connected_ = &connection;
   connection.Send(FrameType::kRelay, 0, request_);

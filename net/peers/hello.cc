@@ -17,6 +17,8 @@ Levels FromGroup(std::uint32_t group) { return {(group >> 16) + 1, (group & 0xff
 Hello& HelloIn(Hello& hello) { return hello; }
 Hello& HelloIn(HelloRefused& refused) { return refused.by; }
 
+// A program below kInstanceLevel tells no instance. That is a bare Node with a low level, or a
+// release whose hello must be read in order to refuse it with a reason.
 template <class Said>
 Result<Said> ReadWithVersion(const Frame& frame) {
   const Levels levels = FromGroup(frame.group);
@@ -83,6 +85,20 @@ Status CheckMember(const Hello& hello, const KnownNode& known) {
   return Status::Ok();
 }
 
+// Both sides log it. Without a floor, a low level may also be the choice of a new program.
+std::string WhyTooOld(const Hello& hello, const Levels& needed, const Levels& floor) {
+  const std::string node = NodeText(hello.node);
+  if (floor.core >= kCoreFloor && hello.levels.core < kCoreFloor) {
+    return node +
+           " runs a release older than 0.6, which the new version refuses. Upgrade the cluster to "
+           "0.6 first, or stop all servers and start them with the new version. If a majority runs "
+           "the new version already, start " +
+           node + " with it too";
+  }
+  return node + " runs a version that is too old: it understands level " + ShortText(hello.levels) +
+         ", and the cluster needs " + ShortText(needed) + "; upgrade it";
+}
+
 Status CheckNode(const Hello& hello, const HelloExpectations& expected) {
   if (hello.role != Role::kPeer) return Status::Ok();
   if (HasInstanceId(hello) && expected.instance.HasId()) {
@@ -111,10 +127,8 @@ Status CheckNode(const Hello& hello, const HelloExpectations& expected) {
   const Levels needed = Higher(expected.levels, {.core = is_listed ? 1 : kMembersLevel});
   if (!hello.levels.Cover(needed)) {
     // Not foreign: nodes end when most peers are, and this one will be upgraded.
-    return {ErrorCode::kNotPermitted, NodeText(hello.node) +
-                                          " runs a version that is too old: it understands level " +
-                                          ShortText(hello.levels) + ", and the log is at " +
-                                          ShortText(needed) + "; upgrade it"};
+    return Status(ErrorCode::kNotPermitted, WhyTooOld(hello, needed, expected.floor))
+        .WithReason(ErrorReason::kOldServers);
   }
   return is_listed ? CheckMember(hello, known->second) : Status::Ok();
 }

@@ -108,6 +108,7 @@ struct HelloExpectations {
   std::optional<NodeId> node{};        // the one that was dialed
   GenesisDigest genesis{};             // 0: any
   Levels levels{};                     // that a peer must understand [U1]
+  Levels floor{};                      // the part of `levels` that holds whatever the log says
   // The peers there are; nothing: any.
   std::optional<std::map<NodeId, KnownNode>> members{};
   // Other nodes of this cluster and genesis are accepted too, from kMembersLevel on [M1].
@@ -123,6 +124,7 @@ struct HelloExpectations {
 Status JudgeRefusal(const HelloRefused& refused, PersistSeq durable);
 
 // Whether to talk to whoever says `hello`. Pure. The Status's code is what HelloRefused carries.
+// A peer whose version is too old gets the reason kOldServers.
 Status CheckHello(const Hello& hello, const HelloExpectations& expectations);
 
 namespace detail {

@@ -55,14 +55,13 @@ PersistSeq HelloChecks::Remembered(NodeId id) const {
 
 // 0: it says none.
 std::uint32_t HelloChecks::SerialIn(const Hello& theirs) const {
-  const bool says_one = options_.serials_from && theirs.levels.Cover(*options_.serials_from);
-  return says_one ? static_cast<std::uint32_t>(theirs.start_nonce >> 32) : 0;
+  return options_.has_serials ? static_cast<std::uint32_t>(theirs.start_nonce >> 32) : 0;
 }
 
 // Only by the peer's own word: what others tell of the node may be about another disk. An empty
 // disk has not voted, so any other may still take its place.
 void HelloChecks::NoteSerial(NodeId id, PersistSeq durable) {
-  if (!options_.serials_from || durable == PersistSeq{} || witnessed_serials().contains(id)) return;
+  if (!options_.has_serials || durable == PersistSeq{} || witnessed_serials().contains(id)) return;
   const auto peer = table_.peers.find(id);
   if (peer == table_.peers.end() || !installation_.MayWitness(id)) return;
   const std::uint32_t serial = SerialIn(peer->second.greeted.value_or(Hello{}));
@@ -113,6 +112,7 @@ Status HelloChecks::Check(const Hello& theirs, std::optional<NodeId> dialed) con
                                       .node = dialed,
                                       .genesis = table_.events->Genesis(),
                                       .levels = table_.events->Required(),
+                                      .floor = table_.events->Floor(),
                                       .members = std::move(members),
                                       .admits_guests = table_.MembersMayChange(),
                                       .instance = table_.events->OwnInstance()});

@@ -62,10 +62,7 @@ Status PeerLink::OnHello(const Frame& frame) {
   const Result<Hello> hello = ReadHello(frame);
   if (!hello.has_value()) return hello.error().Annotate("hello");
   if (hello->node != peer_) return {ErrorCode::kForeign, "a hello in another node's name"};
-  if (hello->protocol == detail::kPingProtocol)
-    silence_.emplace();
-  else
-    events_.OnConfirmed(peer_, *hello);
+  if (hello->protocol != detail::kPingProtocol) events_.OnConfirmed(peer_, *hello);
   return Status::Ok();
 }
 

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -43,8 +42,8 @@ class PeerLink final : public ConnectionHandler {
            PeerLinkEvents& events);
 
   [[nodiscard]] Connection& connection() { return *connection_; }
-  // Internal. Null until the peer has shown that it pings.
-  [[nodiscard]] detail::Silence* silence() { return silence_ ? &*silence_ : nullptr; }
+  // Internal. Of a direct link.
+  [[nodiscard]] detail::Silence& silence() { return silence_; }
 
   // Encoded messages that are to leave later. They are lost with the link, as all that it queues.
   void Hold(std::string payload);
@@ -66,7 +65,7 @@ class PeerLink final : public ConnectionHandler {
   PeerLinkEvents& events_;
   std::vector<std::string> held_;
   std::size_t held_bytes_ = 0;
-  std::optional<detail::Silence> silence_;
+  detail::Silence silence_;
 };
 
 // What a peer may send once its hello is accepted.

@@ -29,10 +29,10 @@ void LinkPings::Tick() {
   for (const auto& [id, peer] : table_.peers) {
     if (peer.link == nullptr) continue;
     OnLink(*peer.link);
-    Silence* const silence = peer.link->silence();
-    if (silence == nullptr) continue;
     Connection& connection = peer.link->connection();
-    if (silence->OnTick(connection, silence_max_ / kPingsPerSilenceOfALink) >= silence_max_)
+    if (connection.channel() != nullptr) continue;
+    Silence& silence = peer.link->silence();
+    if (silence.OnTick(connection, silence_max_ / kPingsPerSilenceOfALink) >= silence_max_)
       connection.Close({ErrorCode::kTimeout, "its pings have stopped"});
     else if (connection.queued_bytes() == 0)
       Ping(connection, peer.greeted.value_or(Hello{}).levels);

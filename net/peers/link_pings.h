@@ -2,8 +2,7 @@
 // on a trunk needs neither, since the trunk pings.
 //
 // A ping is a further hello, with kPingProtocol. Each side sends one with the last hello of its
-// greeting. Release 0.5 and earlier take it for a repeated hello, and send none. So they get no
-// further pings, and their silence closes nothing.
+// greeting, since release 0.6 pings only a peer that has pinged.
 #pragma once
 
 #include "net/peers/hello_checks.h"

@@ -29,23 +29,20 @@ inline constexpr std::size_t kRequestBytesMax = std::size_t{128} << 10;
 inline constexpr std::size_t kReplyBytesMax = std::size_t{4} << 20;
 
 namespace detail {
-// What a server says as Levels::machine in its hello to a client. 2: it checks ties, and reads
-// batches.
-inline constexpr std::uint32_t kTiesServiceLevel = 2;
-inline constexpr std::uint32_t kBatchesServiceLevel = 2;
-// What a client says as the group of its requests' frames, to a service or to a host. Released
-// ones say 0. From 1 on, it reads descriptions of kReasonsVersion (paxos/reasons.h).
+// What a server says as Levels::machine in its hello to a client. Without it, a client of 0.6 would
+// send neither ties nor batches.
+inline constexpr std::uint32_t kServiceLevel = 2;
+// The group of the frames of a client's requests, to a service or to a host, and of a host's
+// responses. Their sender reads and writes descriptions of kReasonsVersion (paxos/reasons.h).
+// Releases before 0.6 say 0. A client's hello has no level, so its first request is refused.
 inline constexpr std::uint32_t kReasonsGroup = 1;
-constexpr unsigned VersionOfGroup(std::uint32_t group) {
-  return group >= kReasonsGroup ? paxos::detail::kReasonsVersion : kFormatVersion;
+
+inline Status ClientIsTooOld() {
+  return {ErrorCode::kNotPermitted,
+          "this client is of a release older than 0.6, which the server does not work with. "
+          "Upgrade the client to 0.6 or later"};
 }
 }  // namespace detail
-
-// How a server refuses an Inquiry that is newer than its program.
-inline constexpr const char* kUnknownQuestion = "this server does not know that question";
-
-// How the refusal begins that stands for a larger reply to a call.
-inline constexpr const char* kCallTookEffect = "the call has taken effect, but ";
 
 // Answered by a StatusReport of the server that is asked.
 struct StatusInquiry {
@@ -79,7 +76,7 @@ struct HandOverInquiry {
   friend PAXOS_SERIALIZE(HandOverInquiry, to);
 };
 
-// Answered by a LocalAnswer [R2]. An older server refuses it, as it does all that it cannot read.
+// Answered by a LocalAnswer [R2].
 struct LocalInquiry {
   std::string question{};
   std::optional<Duration> max_age{};
@@ -92,11 +89,12 @@ struct OutlineInquiry {
 };
 
 namespace detail {
-// Answered by a VerdictReport. Servers of release 0.4 and earlier refuse it.
+// Answered by a VerdictReport.
 struct VerdictInquiry {
   friend PAXOS_SERIALIZE(VerdictInquiry);
 };
 
+// Clients read only `whole`. The other fields stay because release 0.6 decodes them.
 struct VerdictReport {
   StatusReport report{};
   ServerVerdict verdict{};

@@ -302,6 +302,8 @@ NodeStatus Shell::status() const {
   if (amend_status_) amend_status_(status);
   paxos::detail::AddAge(status, sessions_->AgeAt(now), options_.age_check_interval);
   if (!fork_note_.empty()) paxos::detail::AddNotedFork(status);
+  for (const auto& [peer, why] : transport_.TooOldPeers())
+    paxos::detail::AddTooOldPeer(status, peer, why);
   if (options_.tls != nullptr) detail::AddCertificate(status, *options_.tls);
   if (net::detail::IsUnableToAccept(now)) {
     paxos::detail::AddBarrier(status, VerdictCause::kNoRoom,

@@ -11,7 +11,8 @@
 //   runtime.Run();
 //
 // The program makes the data directory and loads the certificates. If it has a cheaper way to
-// capture its state than a copy or a fork, it passes that to SessionServer::FreezeBy.
+// capture its state than a copy or a fork, it passes that to SessionServer::FreezeBy. It chooses
+// the node's levels, and so also whether older peers are refused (ReplicaOptions::floor).
 //
 // Everything is called on the runtime's loop, which must never be blocked, and must not run again
 // once any of these objects is destroyed.

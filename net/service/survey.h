@@ -21,7 +21,7 @@ struct ReplicaInfo {
   ServerVerdict verdict{};
   std::optional<MembersStatus> members{};  // as it knows them; none while it does not run
   std::string replaces{};                  // the member in whose place it has joined, or is joining
-  // None while it does not run, and from a host of release 0.5.
+  // None while it does not run.
   std::optional<NodeStatus> status{};
 
   // ---- internal
@@ -43,7 +43,7 @@ struct ReplicaInfo {
 struct HostInfo {
   std::string address{};  // at which it was asked
   Status trouble{};       // why it has not answered. All below is empty then, except perhaps `self`
-  bool is_lone = false;   // it answers for single groups only, as a host of release 0.4 does too
+  bool is_lone = false;   // it is no host, and answers for single groups only
 
   MemberInfo self{};  // its name and addresses
   bool has_factory = false;
@@ -53,7 +53,7 @@ struct HostInfo {
   std::vector<std::string> set_aside{};  // those whose old data it keeps
   std::uint64_t hidden = 0;              // groups that the caller's certificate does not name
 
-  // ---- A host of release 0.5 tells none of these.
+  // ---- A lone Service tells none of these.
   std::uint64_t register_digest = 0;  // 0: it keeps no register
   std::uint64_t room = 0;             // for so many further replicas
   bool is_draining = false;           // a command drains it at this moment
@@ -77,7 +77,7 @@ struct HostInfo {
     ar& Named("self", h.self) & Named("has_factory", h.has_factory) &
         Named("replicas", h.replicas) & Named("given_up", h.given_up) &
         Named("set_aside", h.set_aside) & Named("hidden", h.hidden);
-    if (version < paxos::detail::kReasonsVersion) return;
+    if (version < paxos::detail::kReasonsVersion) return;  // in the refusal of an older tool
     ar& Named("register_digest", h.register_digest) & Named("room", h.room) &
         Named("is_draining", h.is_draining) & Named("is_drained", h.is_drained) &
         Named("has_listened", h.has_listened) & Named("is_in_use", h.is_in_use);
@@ -138,7 +138,7 @@ const MemberInfo* MemberNamed(const MembersStatus& members, const std::string& n
 const MemberInfo* MemberWithId(const MembersStatus& members, NodeId node);
 // All its founders have run together, so none of them must get a new directory [N1].
 bool IsFounded(const MembersStatus& members);
-// It answers, is of release 0.6 or later, and is not retired.
+// It answers, is no lone Service, and is not retired.
 bool KeepsRegister(const HostInfo& host);
 // Only a new directory will make it serve.
 bool IsBroken(const ReplicaInfo& replica);

@@ -18,9 +18,4 @@ std::string ShortText(ChangeState state) {
   return "unknown";
 }
 
-ErrorReason ReasonOf(const ChangeAnswer& answer) {
-  if (answer.state != ChangeState::kRefused) return ErrorReason::kUnspecified;
-  return detail::ReasonOr(answer.reason, detail::Said::kChange, answer.text);
-}
-
 }  // namespace paxos

@@ -65,8 +65,8 @@ std::string ShortText(ChangeState state);
 struct ChangeAnswer {
   static constexpr const char* kName = "ChangeAnswer";
   ChangeState state = ChangeState::kNotLeader;
-  std::string text{};                   // for people: what is true, what is waited for, or why not
-  std::optional<ErrorReason> reason{};  // read it with ReasonOf; an older server states none
+  std::string text{};  // for people: what is true, what is waited for, or why not
+  ErrorReason reason{};
   friend bool operator==(const ChangeAnswer& a, const ChangeAnswer& b) {
     return a.state == b.state && a.text == b.text;
   }
@@ -74,22 +74,13 @@ struct ChangeAnswer {
 
 // Why a request was refused, if that can pass by itself: kEarlierChange, kOldServers or
 // kMembersNotReady. Otherwise kUnspecified.
-ErrorReason ReasonOf(const ChangeAnswer& answer);
+inline ErrorReason ReasonOf(const ChangeAnswer& answer) { return answer.reason; }
 
 namespace detail {
 
 inline ChangeAnswer RefuseChange(std::string text, ErrorReason reason = {}) {
   return {ChangeState::kRefused, std::move(text), reason};
 }
-
-// Released clients take a refusal's reason from these words in its text (reasons.h).
-inline constexpr const char* kEarlierChangeWords = "an earlier change is under way";
-inline constexpr const char* kOldMembersWords = "run this version together";
-inline constexpr const char* kQuorumLostWords = "would lose its quorum";
-inline constexpr const char* kMemberDownWords = "is down or behind";
-inline constexpr const char* kNoSuccessorWords = "no other voter is ready to lead";
-inline constexpr const char* kNoVoterWords = "does not vote";
-inline constexpr const char* kHandOverFailedWords = "a handover has just failed";
 
 }  // namespace detail
 
@@ -130,7 +121,7 @@ PAXOS_SERIALIZE(UpdateMember, node, peer_address, client_address, priority);
 template <class Archive>
 void serialize(Archive& ar, ChangeAnswer& answer, unsigned version) {
   ar& Named("state", answer.state) & Named("text", answer.text);
-  detail::SerializeReason(ar, answer, version);
+  detail::SerializeReason(ar, answer.reason, version);
 }
 PAXOS_SERIALIZE(MemberHealth, chosen, silent_for, is_ready);
 PAXOS_SERIALIZE(MemberStatus, member, health, levels);

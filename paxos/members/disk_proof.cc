@@ -61,8 +61,8 @@ std::string DiskProof::WhatIsAwaited() const {
 std::string DiskProof::WhyItFailed() const {
   const bool has_quorum =
       next_.voters().HasQuorum([this](NodeId node) { return proven_.contains(node); });
-  return (has_quorum ? std::string("the new voter ") + kMemberDownWords
-                     : std::string("with this change the cluster ") + kQuorumLostWords) +
+  return std::string(has_quorum ? "the new voter is down or behind"
+                                : "with this change the cluster would lose its quorum") +
          ". These have not finished a write to their disks: " + Unproven() +
          ". Check those disks, or remove or replace those members first";
 }

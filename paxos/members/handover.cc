@@ -56,13 +56,13 @@ std::optional<ChangeAnswer> Succession::Objection(const ReplicaView& view,
     return detail::RefuseChange(std::move(why), reason);
   };
   if (view.level() < kMembersLevel)  // [U1]
-    return refuse(
-        std::string("a leader can hand over once all members have ") + detail::kOldMembersWords,
-        ErrorReason::kOldServers);
+    return refuse("a leader can hand over once all members have run this version together",
+                  ErrorReason::kOldServers);
   if (view.now < next_handover_)
-    return refuse(std::string(detail::kHandOverFailedWords) +
-                      ": see whether the other voters' disks work, and ask again in a few seconds",
-                  ErrorReason::kMembersNotReady);
+    return refuse(
+        "a handover has just failed: see whether the other voters' disks work, and ask again in a "
+        "few seconds",
+        ErrorReason::kMembersNotReady);
   const auto not_ready = [&](const std::string& why) {
     return view.HasHeardAll() ? refuse(why, ErrorReason::kMembersNotReady)
                               : ChangeAnswer{ChangeState::kUnderWay, why};
@@ -71,17 +71,16 @@ std::optional<ChangeAnswer> Succession::Objection(const ReplicaView& view,
     if (BestSuccessor(view, followers)) return std::nullopt;
     if (view.voters().voters() == std::vector{view.self()})
       return refuse("there is no other voter");
-    return not_ready(detail::kNoSuccessorWords);
+    return not_ready("no other voter is ready to lead");
   }
   const Configuration members = view.KnownMembers();
   const MemberInfo* successor = members.Find(to);
   if (successor == nullptr) return refuse("node " + ShortText(to) + " is no member");
   if (successor->role != MemberRole::kVoter)
-    return refuse(TitleOf(*successor) + " " + detail::kNoVoterWords, ErrorReason::kMembersNotReady);
+    return refuse(TitleOf(*successor) + " does not vote", ErrorReason::kMembersNotReady);
   if (view.differing.contains(to))  // [C4] [C5]
     return refuse("the state of " + TitleOf(*successor) + " differs from that of the cluster");
-  if (!CouldLead(view, followers, to))
-    return not_ready(TitleOf(*successor) + " " + detail::kMemberDownWords);
+  if (!CouldLead(view, followers, to)) return not_ready(TitleOf(*successor) + " is down or behind");
   for (const MemberInfo& other : members.members) {
     if (other.priority <= successor->priority) continue;
     if (!CouldLead(view, followers, other.node)) continue;

@@ -41,7 +41,7 @@ std::optional<std::string> WaitsFor(const Situation& now) {
 
 Plan RefuseAsBusy(const Situation& now) {
   const bool can_be_undone = now.latest.FindAny(MemberRole::kLearner) != nullptr;
-  return Decline(detail::kEarlierChangeWords + std::string(": ") + WaitsFor(now).value_or("") +
+  return Decline("an earlier change is under way: " + WaitsFor(now).value_or("") +
                      (can_be_undone ? ". Wait for it, or remove that learner" : ". Wait for it"),
                  ErrorReason::kEarlierChange);
 }
@@ -106,9 +106,10 @@ Plan PlanPromotion(MemberInfo replica, NodeId replaces, const Situation& now) {
     return {{ChangeState::kUnderWay, title + " is being promoted"}, std::move(next)};
   if (!now.has_heard_all) return UnderWay("the leader waits to hear from the other members");
   if (!now.is_ready(replica.node))
-    return Decline(title + " " + detail::kMemberDownWords, ErrorReason::kMembersNotReady);
-  return Decline("with " + title + " as a voter the cluster " + detail::kQuorumLostWords +
-                     ". Down or behind: " + NotReady(now.latest, now),
+    return Decline(title + " is down or behind", ErrorReason::kMembersNotReady);
+  return Decline("with " + title +
+                     " as a voter the cluster would lose its quorum. Down or behind: " +
+                     NotReady(now.latest, now),
                  ErrorReason::kMembersNotReady);
 }
 
@@ -178,8 +179,8 @@ Plan PlanRemovalOfVoter(const MemberInfo& voter, const Situation& now) {
   if (next.voters().HasQuorum(now.is_ready))
     return ProposeNext(std::move(next), TitleOf(voter) + " is leaving");
   if (!now.has_heard_all) return UnderWay("the leader waits to hear from the other voters");
-  return Decline("without " + TitleOf(voter) + " the cluster " + detail::kQuorumLostWords +
-                     ". Down or behind: " + NotReady(next, now) +
+  return Decline("without " + TitleOf(voter) +
+                     " the cluster would lose its quorum. Down or behind: " + NotReady(next, now) +
                      ". Bring that back, or remove or replace it first",
                  ErrorReason::kMembersNotReady);
 }

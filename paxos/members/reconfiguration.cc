@@ -50,8 +50,7 @@ Reconfiguration::Progress RaiseForChange(const ReplicaView& view, Situation situ
     } else if (!is_rescue || (member.node != goes && view.upgrade.ToldBy(member.node))) {
       return {RefuseChange(TitleOf(member) +
                                " is down or runs an older version: members can change once all "
-                               "that stay have " +
-                               kOldMembersWords,
+                               "that stay have run this version together",
                            ErrorReason::kOldServers)};
     }
   }
@@ -66,11 +65,10 @@ Reconfiguration::Progress RaiseForChange(const ReplicaView& view, Situation situ
 ChangeAnswer AwaitReadReplicaLevel(const ReplicaView& view) {
   for (const MemberInfo& member : view.KnownMembers().members) {
     if (view.upgrade.LevelsOf(member.node).core >= kReadReplicaLevel) continue;
-    return RefuseChange(
-        TitleOf(member) +
-            " is down or runs an older version: a read replica can join once all members have " +
-            kOldMembersWords,
-        ErrorReason::kOldServers);
+    return RefuseChange(TitleOf(member) +
+                            " is down or runs an older version: a read replica can join once all "
+                            "members have run this version together",
+                        ErrorReason::kOldServers);
   }
   return {ChangeState::kUnderWay, "the log is being raised to the level of read replicas"};
 }

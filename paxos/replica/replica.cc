@@ -1092,7 +1092,7 @@ ChangeAnswer Replica::KeepState(Instant now, std::uint64_t token) {
   Advance(now);
   if (view().level() < kTermsLevel)
     return detail::RefuseChange(
-        std::string("a state can be picked once all members have ") + detail::kOldMembersWords,
+        "a state can be picked once all members have run this version together",
         ErrorReason::kOldServers);
   if (!peers_.MayCampaign(view()) || IsHealing())
     return detail::RefuseChange(

@@ -165,18 +165,17 @@ void SessionClient::EndSessionCalls(CallFailure why, const std::string& message)
 
 // ---- time and connections -------------------------------------------------------------------
 
-void SessionClient::OnConnected(LinkId link) { BeginConnection(link, std::nullopt); }
-
-void SessionClient::OnConnected(LinkId link, detail::ServerKind server) {
-  BeginConnection(link, server);
-}
-
-void SessionClient::BeginConnection(LinkId link, std::optional<detail::ServerKind> server) {
+void SessionClient::OnConnected(LinkId link) {
   if (!link_.IsCurrent(link) || link_.IsUp()) return;
   link_.OnConnected();
   TieIfConfirmed();
-  if (server != detail::ServerKind::kOlder) only_older_since_.reset();
-  ties_.OnConnected(server);
+  ties_.OnConnected();
+}
+
+void SessionClient::OnConnectedWithTies(LinkId link) {
+  if (!link_.IsCurrent(link) || link_.IsUp()) return;
+  OnConnected(link);
+  ties_.OnServerChecksTies();
   ties_.SendIfDue(output_.send);
 }
 
@@ -247,7 +246,6 @@ void SessionClient::Advance(Instant now) { AdvanceAndSend(now, nullptr); }
 void SessionClient::AdvanceAndSend(Instant now, const Send& send) {
   if (link_.HasTimedOut(now)) link_.TryLast();
   if (link_.HasTimedOut(now) || link_.IsDueHome(now)) LeaveServer(now);
-  if (ties_.is_at_older_server() && link_.IsUp()) AvoidOlderServer(now);
   while (const std::optional<CallId> due = calls_.FirstDue(now)) OnAlarm(now, *due);
   ReportState(now);
   if (!ensures_.empty()) ensures_.EndHopeless(now, validity_, calls_.ended());
@@ -376,21 +374,6 @@ void SessionClient::TieSession(const detail::Tie& tie) {
 void SessionClient::TieIfConfirmed() {
   if (std::exchange(acknowledged_elsewhere_, validity_.acknowledged()) < validity_.acknowledged())
     ties_.OnConfirmed();
-}
-
-// [X1] It would check no tie. It may be a leftover beside the session's own cluster, so the client
-// gives up only when it has met no newer server for a whole TTL.
-void SessionClient::AvoidOlderServer(Instant now) {
-  const std::set<SessionId> beyond = ties_.BeyondOlderServer();
-  if (beyond.empty()) return;
-  const bool is_open = validity_.IsOpen() && beyond.contains(*validity_.id());
-  const bool is_closing = std::ranges::any_of(
-      calls_.ClosingSessions(), [&](SessionId each) { return beyond.contains(each); });
-  if (!is_open && !is_closing) return;
-  if (!only_older_since_) only_older_since_ = now;
-  if (now - *only_older_since_ < validity_.ttl()) return LeaveServer(now);
-  if (is_open) LoseSession();
-  calls_.GiveUpClosing(beyond);
 }
 
 // ---- alarms ---------------------------------------------------------------------------------
@@ -524,9 +507,7 @@ void SessionClient::On(Instant now, CallId id, const Refused& refused) {
   const CallError error{CallFailure::kRefused, refused.why, ReasonOf(refused)};
   if (renewal_ == id) ensures_.EndAll(error, calls_.ended());
   const ClientCall& call = *calls_.Find(id);
-  const bool was_executed =
-      error.reason == ErrorReason::kReplyTooLarge ||
-      (!service_.executed_refusal.empty() && refused.why.starts_with(service_.executed_refusal));
+  const bool was_executed = error.reason == ErrorReason::kReplyTooLarge;
   if (call.MayWait() && call.sendings > 1 && !was_executed)
     return calls_.CancelRefused(id, refused);
   if (const auto* cancel = std::get_if<CancelCall>(&call.body))

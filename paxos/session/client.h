@@ -104,7 +104,7 @@ class SessionClient {
   // ---- from the network
   void OnConnected(LinkId link);
   // For the library's own protocols, which tie a session to its cluster (tie.h).
-  void OnConnected(LinkId link, detail::ServerKind server);
+  void OnConnectedWithTies(LinkId link);
   // Or could not be connected.
   void OnDisconnected(Instant now, LinkId link);
   void OnAnswer(Instant now, LinkId link, RequestId id, const SessionAnswer& answer);
@@ -185,10 +185,8 @@ class SessionClient {
   [[nodiscard]] Duration PatienceFor(const ClientCall& call) const;
 
   // ---- ties
-  void BeginConnection(LinkId link, std::optional<detail::ServerKind> server);
   void TieSession(const detail::Tie& tie);
   void TieIfConfirmed();
-  void AvoidOlderServer(Instant now);
 
   // ---- calls
   CallId Submit(Instant now, ClientCall&& call, std::optional<Duration> timeout);
@@ -226,7 +224,6 @@ class SessionClient {
   detail::Ensures ensures_;
   detail::ClientTies ties_;
   Instant acknowledged_elsewhere_ = Instant::min();  // on earlier connections
-  std::optional<Instant> only_older_since_;          // it has met no other server since
   std::optional<CallId> opening_;
   CallId renewal_{};      // the last call without effect, on behalf of ensures_
   bool may_call_ = true;  // no other process has adopted the session

@@ -90,12 +90,10 @@ inline std::string ShortText(RetryReason reason) { return Name(reason); }
 struct Refused {
   static constexpr const char* kName = "Refused";
   std::string why{};
-  std::optional<ErrorReason> reason{};  // read it with ReasonOf; an older server states none
+  ErrorReason reason{};
   friend bool operator==(const Refused& a, const Refused& b) { return a.why == b.why; }
 };
-inline ErrorReason ReasonOf(const Refused& refused) {
-  return detail::ReasonOr(refused.reason, detail::Said::kRefusal, refused.why);
-}
+inline ErrorReason ReasonOf(const Refused& refused) { return refused.reason; }
 
 // The answer to a Question. The client only hands it on: who has it in another form leaves it
 // empty.
@@ -116,7 +114,7 @@ struct SessionResponse {
 
 namespace detail {
 // A Service whose state machine keeps a client waiting says why, five times a second, as a refusal
-// of request 0. Clients of release 0.3 ignore that. Null: `response` is no such notice.
+// of request 0. Null: `response` is no such notice.
 inline const std::string* BusyNoticeIn(const SessionResponse& response) {
   const auto* notice = std::get_if<Refused>(&response.answer);
   return notice != nullptr && response.id == RequestId{} ? &notice->why : nullptr;
@@ -134,7 +132,7 @@ PAXOS_SERIALIZE(NotLeader, leader, address);
 template <class Archive>
 void serialize(Archive& ar, Refused& refused, unsigned version) {
   ar& Named("why", refused.why);
-  detail::SerializeReason(ar, refused, version);
+  detail::SerializeReason(ar, refused.reason, version);
 }
 PAXOS_SERIALIZE(QuestionAnswered, payload);
 PAXOS_SERIALIZE(SessionResponse, id, answer);

@@ -194,9 +194,8 @@ void TermsKeeper::OnRole() {
 ChangeAnswer TermsKeeper::Hold(bool holds) {
   if (!node_.replica().IsLeading()) return {ChangeState::kNotLeader, "this node does not lead"};
   if (levels().core < kTermsLevel && !is_founding_)
-    return RefuseChange(
-        std::string("the level can be held once all members have ") + kOldMembersWords,
-        ErrorReason::kOldServers);
+    return RefuseChange("the level can be held once all members have run this version together",
+                        ErrorReason::kOldServers);
   if (is_established_ && !agreeing_ && !is_founding_ && holds_level_ == holds) {
     wanted_hold_.reset();
     const std::string level = std::to_string(levels().machine);

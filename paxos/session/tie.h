@@ -34,9 +34,6 @@ struct Tie {
 using Ties = std::vector<Tie>;
 inline constexpr std::size_t kTiesMax = 16;
 
-// What a server's hello shows. Releases before 0.5 are never sent ties.
-enum class ServerKind : std::uint8_t { kOlder, kChecksTies };
-
 // The answer to kTieRequest has the form of a call's reply, which every protocol can carry.
 inline SessionResult InstanceNotice(InstanceId instance) { return CallAnswered{Encode(instance)}; }
 

@@ -16,7 +16,10 @@ struct SavePurpose {
   bool is_compared = false;                  // [C4]
   std::uint32_t machine_level = UINT32_MAX;  // of the log at the snapshot's mark
 
-  // [U1] Every member reads the forms of kExactStateLevel.
+  // [U1] Every member reads the forms of kExactStateLevel. The earlier forms are still written: a
+  // log stays below that level until all its founders have run, or while a leader of 0.6 waits for
+  // a member. Servers of 0.6 write those forms then, and all snapshots of a slot must be equal
+  // [C4].
   [[nodiscard]] bool AllowsExactForms() const { return core_level >= kExactStateLevel; }
 };
 

@@ -57,7 +57,7 @@ class MachineClient final : public ClientHost {
   void OnWakeUp(Instant now) override { client_->OnResume(now); }
   void OnLinkUp(Instant /*now*/, LinkId link) override {
     batches_->OnConnected(line()->socket, line()->node);
-    client_->OnConnected(link, paxos::detail::ServerKind::kChecksTies);
+    client_->OnConnectedWithTies(link);
   }
   void OnLinkDown(Instant now, LinkId link) override { client_->OnDisconnected(now, link); }
   void OnMessage(const Line& from, const std::string& bytes) override;

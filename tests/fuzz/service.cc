@@ -139,7 +139,7 @@ void RunRequests(std::string_view bytes) {
 // Before each response, a byte says what the client's user does. Whatever servers answer, no call
 // ends twice.
 void RunResponses(std::string_view bytes) {
-  SessionClient client({.endpoints = {"a"}}, {.executed_refusal = kCallTookEffect});
+  SessionClient client({.endpoints = {"a"}}, {});
   Instant now{std::chrono::seconds{1}};
   LinkId link;
   std::set<CallId> ended;
@@ -153,9 +153,8 @@ void RunResponses(std::string_view bytes) {
     if (step % 8 == 5) client.OnDisconnected(now, link);
     client.Advance(now += kTtl / 16 * (step / 16));
     if (const auto wish = client.TakeOutput().connect) {
-      client.OnConnected(link = wish->link, (step & 8) != 0
-                                                ? paxos::detail::ServerKind::kOlder
-                                                : paxos::detail::ServerKind::kChecksTies);
+      link = wish->link;
+      (step & 8) != 0 ? client.OnConnected(link) : client.OnConnectedWithTies(link);
       client.Advance(now);
     }
     const auto response = Reread<SessionResponse>(input.Take(input.Byte()));

@@ -4,7 +4,6 @@
 
 #include "lockservice/protocol.h"
 #include "net/peers/hello.h"
-#include "net/service/protocol.h"
 
 namespace lockservice::detail::reason_test {
 
@@ -12,31 +11,17 @@ using paxos::ErrorCode;
 using paxos::ErrorReason;
 using paxos::Status;
 
-TEST(ReasonTest, KnowsTheWordsOfReleasedServers) {
-  EXPECT_EQ(ReadRefusal({"not all servers are upgraded yet: this works once all of them have run "
-                         "this version together"})
-                .reason(),
-            ErrorReason::kOldServers);
-  EXPECT_EQ(ReadRefusal({"the log is full (1 MiB)"}).reason(), ErrorReason::kLogFull);
-  EXPECT_EQ(ReadRefusal({"not permitted: the token is unknown"}),
+TEST(ReasonTest, ARefusalIsReadByItsReason) {
+  EXPECT_EQ(ReadRefusal(NotUpgraded()).reason(), ErrorReason::kOldServers);
+  EXPECT_EQ(ReadRefusal({"full", ErrorReason::kLogFull}).reason(), ErrorReason::kLogFull);
+  EXPECT_EQ(ReadRefusal(ForbidCall("the token is unknown")),
             Status(ErrorCode::kNotPermitted, "the token is unknown"));
-  EXPECT_EQ(ReadRefusal({"not permitted: the session cannot be used: why"}).reason(),
-            ErrorReason::kSessionForbidden);
+  EXPECT_EQ(ReadRefusal(ForbidSession("why")).reason(), ErrorReason::kSessionForbidden);
   EXPECT_EQ(ReadRefusal({"the lock name is empty"}).code(), ErrorCode::kInvalidArgument);
 }
 
-TEST(ReasonTest, OurWordsAreThoseThatReleasedClientsLookFor) {
-  for (const Refused& ours :
-       {NotUpgraded(), ForbidCall("why"), ForbidSession("why"),
-        Refused{std::string(kLogIsFull), ErrorReason::kLogFull},
-        Refused{paxos::service::kUnknownQuestion, ErrorReason::kOldServers},
-        Refused{paxos::service::kCallTookEffect, ErrorReason::kReplyTooLarge}})
-    EXPECT_EQ(ReasonOf(Refused{ours.why}), ours.reason) << ours.why;
-}
-
-TEST(ReasonTest, AQuotedMessageDoesNotCount) {
-  EXPECT_EQ(ReadRefusal({"bad name (a:1: not permitted: why)"}).code(),
-            ErrorCode::kInvalidArgument);
+TEST(ReasonTest, ItsWordsDoNotCount) {
+  EXPECT_EQ(ReadRefusal({"not permitted: why"}).code(), ErrorCode::kInvalidArgument);
 }
 
 TEST(ReasonTest, TellsAnEmptyDiskFromOneThatWasRolledBack) {

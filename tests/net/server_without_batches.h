@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "net/clients/port_protocol.h"
 #include "net/listener.h"
 #include "net/runtime.h"
 
@@ -18,7 +19,7 @@ class ServerWithoutBatches final : ListenerEvents, ConnectionHandler {
     const Hello ours{.role = Role::kPeer,
                      .cluster = ClusterId{7},
                      .node = NodeId{1},
-                     .levels = {.machine = level}};
+                     .levels = {.core = detail::kLeaderNewsLevel, .machine = level}};
     const Greeting greeting{
         [ours] { return ours; },
         [](const Hello& theirs) { return CheckHello(theirs, {.role = Role::kClient}); },

@@ -372,14 +372,13 @@ TEST_F(TcpTransportTest, N1_CastsOutADiskThatAnEarlierProcessHasSeenWithMore) {
 class TcpTransportSerialTest : public TcpTransportTest {
  protected:
   // Node 1 remembers `seen`, and the disk of node 2 has `serial`.
-  std::pair<Host*, Host*> Meet(std::uint32_t serial, const Levels& serials_from,
-                               const std::map<NodeId, std::uint32_t>& seen) {
+  std::pair<Host*, Host*> Meet(std::uint32_t serial, const std::map<NodeId, std::uint32_t>& seen) {
     TcpTransportOptions first = OptionsOf(1, {1, 2});
-    first.serials_from = serials_from;
+    first.has_serials = true;
     first.serial = 1;
     first.witnessed_serials = seen;
     TcpTransportOptions second = OptionsOf(2, {1, 2});
-    second.serials_from = serials_from;
+    second.has_serials = true;
     second.serial = serial;
     Host& one = AddHost(first);
     Host& two = AddHost(second);
@@ -393,23 +392,22 @@ class TcpTransportSerialTest : public TcpTransportTest {
 };
 
 TEST_F(TcpTransportSerialTest, N1_CastsOutAnotherDiskHoweverMuchItHolds) {
-  const auto hosts = Meet(8, Levels{}, seven);
+  const auto hosts = Meet(8, seven);
   hosts.second->durable = PersistSeq(1'000'000);
   ASSERT_TRUE(Run([&] { return hosts.second->cast_out.has_value(); }));
   EXPECT_EQ(hosts.second->cast_out.value_or(Status::Ok()).code(), ErrorCode::kConflict);
   EXPECT_FALSE(hosts.first->IsUp(NodeId(2)));
 }
 
-TEST_F(TcpTransportSerialTest, AdmitsTheSameDiskOneWithoutASerialAndAnOlderProgram) {
-  for (const auto& hosts :
-       {Meet(7, Levels{}, seven), Meet(0, Levels{}, seven), Meet(8, Levels{.machine = 2}, seven)}) {
+TEST_F(TcpTransportSerialTest, AdmitsTheSameDiskAndOneWithoutASerial) {
+  for (const auto& hosts : {Meet(7, seven), Meet(0, seven)}) {
     EXPECT_TRUE(RunUntilUp(*hosts.first, *hosts.second));
     EXPECT_EQ(hosts.first->transport->witnessed_serials(), seven);
   }
 }
 
 TEST_F(TcpTransportSerialTest, NotesASerialOnceItsDiskSaysThatItHoldsSomething) {
-  const auto hosts = Meet(7, Levels{}, {});
+  const auto hosts = Meet(7, {});
   Host& one = *hosts.first;
   Host& two = *hosts.second;
   two.durable = PersistSeq{};
@@ -422,7 +420,7 @@ TEST_F(TcpTransportSerialTest, NotesASerialOnceItsDiskSaysThatItHoldsSomething) 
 }
 
 TEST_F(TcpTransportSerialTest, NotesTheSerialOfAPeerThatSendsOnlyToOthers) {
-  const auto hosts = Meet(7, Levels{}, {});
+  const auto hosts = Meet(7, {});
   Host& one = *hosts.first;
   Host& two = *hosts.second;
   two.durable = PersistSeq{};

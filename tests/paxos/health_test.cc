@@ -67,12 +67,6 @@ TEST_F(HealthTest, R2_AStateThatNobodyConfirmsEndsReadiness) {
   EXPECT_EQ(status.verdict, (ServerVerdict{kWaiting, "no quorum has confirmed its state lately"}));
 }
 
-TEST_F(HealthTest, AnOlderServerIsJudgedByItsWords) {
-  EXPECT_TRUE(detail::VerdictOfOlderServer({}).is_ready);
-  EXPECT_EQ(detail::VerdictOfOlderServer({.health = {.no_progress = "why"}}),
-            (ServerVerdict{kWaiting, "why"}));
-}
-
 TEST_F(HealthTest, AFollowerThatFetchesTheLogIsReadyWhileItsStateIsYoung) {
   condition_.fetches_log = true;
   NodeStatus status = Diagnosed();

@@ -77,11 +77,4 @@ TEST(StatusFieldsTest, AFigureIsTheSameInTextJsonAndMetrics) {
   for (const Figure& each : FiguresOf({})) EXPECT_STRNE(each.name, "state_age_seconds");
 }
 
-TEST(StatusFieldsTest, WhatReleasedFramesLackIsUnknown) {
-  NodeStatus status;
-  MarkLaterFieldsUnknown(status);
-  EXPECT_TRUE(status.unknown.contains("read_lease_seconds"));
-  EXPECT_FALSE(status.unknown.contains("verdict"));
-}
-
 }  // namespace paxos::detail::status_fields_test

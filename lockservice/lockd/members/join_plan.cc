@@ -132,11 +132,6 @@ paxos::Result<JoinFile> PlanNewMember(const JoinFlags& flags, const MembersResul
                   .is_added = !flags.no_add,
                   .others = NodesOf(cluster.members),
                   .is_read_replica = flags.read_replica};
-  // [U1] An older leader would refuse it with words that make no sense.
-  const MemberStatus* leader = FindMember(cluster.members, cluster.members.node);
-  if (flags.read_replica && leader != nullptr && leader->levels &&
-      leader->levels->core < paxos::kReadReplicaLevel)
-    return Conflict("--read-replica: the leader is too old for that. Upgrade all servers first");
   if (!flags.replace.empty()) {
     const MemberStatus* old = FindMember(cluster.members, flags.replace);
     if (old == nullptr) {

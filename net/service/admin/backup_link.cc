@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "net/clients/port_protocol.h"
-#include "paxos/session/protocol.h"
 
 namespace paxos::service::detail {
 
@@ -22,11 +21,9 @@ constexpr const char* kNoAnswer = "it does not answer";
 // `group` is that of its frame: the reason of a refusal, or 0.
 Result<BackupPart> PartOrRefusal(BackupPart part, std::uint32_t group) {
   if (part.refusal.empty()) return part;
-  Refused refused{part.refusal};
-  if (group != 0) refused.reason = static_cast<ErrorReason>(group);
-  if (ReasonOf(refused) != ErrorReason::kForbidden)
-    return Status(ErrorCode::kUnavailable, refused.why);
-  return Status(ErrorCode::kNotPermitted, refused.why.erase(0, kBackupForbidden.size()));
+  if (static_cast<ErrorReason>(group) != ErrorReason::kForbidden)
+    return Status(ErrorCode::kUnavailable, part.refusal);
+  return Status(ErrorCode::kNotPermitted, part.refusal.erase(0, kBackupForbidden.size()));
 }
 
 }  // namespace
@@ -58,7 +55,7 @@ void BackupLink::AwaitSaving() {
     if (waited == Duration{}) source_.say("waiting: the server writes its state down");
     if (waited >= kSavingMax || silence_ >= silence_max) {
       failure_ = {ErrorCode::kUnavailable, kNoAnswer};
-    } else if (answers_probes_) {
+    } else {
       if (silence_ == Duration{})
         connection_.Send(FrameType::kLeaderNews, 0, net::detail::kNoPayload);
       silence_ += step;
@@ -68,7 +65,6 @@ void BackupLink::AwaitSaving() {
 
 Result<ComparisonAnswer> BackupLink::Ask(const ComparisonRequest& request) {
   if (!failure_.ok()) return failure_;
-  feature_ = "comparisons";
   connection_.Send(FrameType::kComparisonRequest, 0, request);
   const Result<BackupPart> part = TakePart();
   return part ? Decode<ComparisonAnswer>(part->bytes) : part.error();
@@ -93,7 +89,7 @@ void BackupLink::Await(const std::function<bool()>& is_there) {
 }
 
 Status BackupLink::OnConnected(net::Connection& connection, const net::Hello& theirs) {
-  answers_probes_ = net::detail::TellsOfLeaders(theirs);
+  if (Status release = net::detail::CheckRelease(theirs); !release.ok()) return release;
   return source_.log_in ? source_.log_in(connection, theirs) : Status::Ok();
 }
 
@@ -113,8 +109,7 @@ Status BackupLink::OnFrame(const Frame& frame) {
 }
 
 void BackupLink::OnClosed(const Status& why) {
-  failure_ =
-      why.Annotate(std::string("it closed the connection (a version without ") + feature_ + "?)");
+  failure_ = why.Annotate("it closed the connection");
 }
 
 }  // namespace paxos::service::detail

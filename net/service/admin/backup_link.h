@@ -42,8 +42,6 @@ class BackupLink final : private net::detail::ServerConnectionEvents {
   const BackupSource& source_;
   net::detail::ServerConnection connection_{runtime_, *this};
   std::deque<Result<paxos::detail::BackupPart>> answers_;
-  const char* feature_ = "backups";  // that the last question needs
-  bool answers_probes_ = false;
   Duration silence_{};  // since a probe was sent
   Status failure_{};
 };

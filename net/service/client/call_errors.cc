@@ -40,7 +40,8 @@ Status Cancelled(std::string message) {
 void CallErrors::OnLost(const Status& why) {
   const bool names_server = why.message().find(server_.endpoint) != std::string::npos;
   trouble_ = names_server ? why.message() : server_.endpoint + ": " + why.message();
-  lacks_group_ = why.reason() == ErrorReason::kNoSuchGroup;
+  needs_no_advice_ =
+      why.reason() == ErrorReason::kNoSuchGroup || why.reason() == ErrorReason::kOldServers;
 }
 
 void CallErrors::OnBusy(const std::string& notice) {
@@ -118,7 +119,7 @@ std::string CallErrors::WhyUnanswered(const AwaitedCall& awaited, bool is_connec
     return ". " + server_.endpoint + " is overloaded, or its log is full: see its status" + unsure;
   if (is_connected && replied_at_ > net::Now() - std::min(kNoticeHolds, awaited.limit / 2))
     return ". Other calls get their replies: keep fewer in flight, or raise the time-out" + unsure;
-  if (!has_connected_ && lacks_group_) return " (" + trouble_ + ")" + unsure;
+  if (!has_connected_ && needs_no_advice_) return " (" + trouble_ + ")" + unsure;
   return (trouble_.empty() ? "" : " (" + trouble_ + ")") +
          (has_connected_ ? ". A majority of the servers must be up, or in a new cluster all"
                          : ". No server was reached: check that they run, and that these are their "

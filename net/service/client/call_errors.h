@@ -66,7 +66,7 @@ class CallErrors {
   bool has_connected_ = false;
   std::string trouble_;
   Status other_cluster_;
-  bool lacks_group_ = false;  // the host that it has lost last
+  bool needs_no_advice_ = false;  // the last server lacks the group, or is too old
   Instant replied_at_ = Instant::min();
   std::string slow_;  // the last notice of a busy server
   Instant slow_until_ = Instant::min();

@@ -12,7 +12,6 @@ namespace paxos::service {
 namespace {
 
 using paxos::detail::kTieRequest;
-using paxos::detail::ServerKind;
 
 constexpr Duration kClosingPatience = std::chrono::seconds{1};
 // The cluster has so long to say what became of a call that is withdrawn.
@@ -279,8 +278,7 @@ Status Caller::CheckEpoch(std::string_view members_report) {
   const std::uint64_t before = guard_.epoch();
   Status status = guard_.OnEpoch(endpoint_, detail::EpochOf(told->members.founders));
   if (guard_.epoch() != before) members_version_ = 0;
-  // [U1] No older server takes part in a cluster that has an id.
-  return status.ok() && is_server_older_ ? guard_.OnInstance(endpoint_, {}) : status;
+  return status;
 }
 
 void Caller::Deliver(EndedCall& ended) {
@@ -319,27 +317,25 @@ void Caller::Disconnect() {
   connection_.Close();
 }
 
-void Caller::OnAccepted(ServerKind server) {
+void Caller::OnAccepted() {
   errors_.OnConnected();
   announcer_.OnConnected();
   attempts_ = 0;
   is_accepted_ = true;
   members_report_.clear();
-  is_instance_owed_ = server == ServerKind::kChecksTies;
-  is_server_older_ = !is_instance_owed_;
+  is_instance_owed_ = true;
   const bool has_instance = guard_.instance() != InstanceId{} || guard_.epoch() != 0;
-  if (is_instance_owed_ && (has_instance || has_held_questions()))
+  if (has_instance || has_held_questions())
     return connection_.Send(kTieRequest, Question{Encode(paxos::detail::Ties{})});
-  if (has_instance) return;  // it is left at its first words
   is_link_up_ = true;
-  calls_.OnConnected(link_, server);
+  calls_.OnConnectedWithTies(link_);
 }
 
 Status Caller::OnInstance(const SessionAnswer& notice) {
   const InstanceId told = paxos::detail::InstanceIn(notice);
   if (Status own = guard_.OnInstance(endpoint_, told); !own.ok()) return own;
   is_instance_owed_ = false;
-  if (!std::exchange(is_link_up_, true)) calls_.OnConnected(link_, ServerKind::kChecksTies);
+  if (!std::exchange(is_link_up_, true)) calls_.OnConnectedWithTies(link_);
   calls_.OnAnswer(net::Now(), link_, kTieRequest, notice);
   LearnServers();
   return Status::Ok();

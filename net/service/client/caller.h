@@ -109,7 +109,7 @@ class Caller final : private net::TurnHandler {
   void Deliver(EndedCall& ended);
   void Connect(const paxos::Connect& wish);
   void Disconnect();
-  void OnAccepted(paxos::detail::ServerKind server);
+  void OnAccepted();
   Status CheckEpoch(std::string_view members_report);
   Status OnInstance(const SessionAnswer& notice);
   void EndAll(Instant now);
@@ -137,7 +137,6 @@ class Caller final : private net::TurnHandler {
   const Caller* guide_ = nullptr;
   bool is_instance_owed_ = false;  // by this connection's server
   bool is_accepted_ = false;
-  bool is_server_older_ = false;  // than instance ids
   detail::InstanceGuard guard_;
   bool is_link_up_ = false;
   std::string members_report_;        // the newest on this connection

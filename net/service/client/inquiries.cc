@@ -6,7 +6,6 @@
 
 #include "net/node_loop.h"
 #include "net/service/shortage.h"
-#include "paxos/health.h"
 
 namespace paxos::service {
 namespace {
@@ -36,37 +35,20 @@ Outcome AskAndWait(const ClientOptions& options, const Ask& ask) try {
   return service::detail::StatusOfShortage("ask the cluster", error);
 }
 
-void AskOlderServerForStatus(Caller& caller, Callback<NodeStatus> on_end) {
-  caller.Ask(StatusInquiry{}, [on_end = std::move(on_end)](const Result<std::string>& answer) {
-    Result<StatusReport> report = Decoded<StatusReport>(answer);
-    if (!report) return on_end(report.error());
-    report->status.verdict = paxos::detail::VerdictOfOlderServer(report->status);
-    paxos::detail::MarkLaterFieldsUnknown(report->status);
-    on_end(report->status);
-  });
-}
-
 }  // namespace
 
 void AskLocal(Caller& caller, const LocalInquiry& inquiry, Callback<LocalAnswer> on_end) {
   caller.Ask(inquiry, [on_end = std::move(on_end)](const Result<std::string>& answer) {
-    if (answer || answer.error().reason() != ErrorReason::kOldServers)
-      return on_end(Decoded<LocalAnswer>(answer));
-    on_end(answer.error().WithMessage(
-        "this server is too old for local reads: upgrade it, or use Ask"));
+    on_end(Decoded<LocalAnswer>(answer));
   });
 }
 
 void AskForStatus(Caller& caller, Callback<NodeStatus> on_end) {
-  caller.AskForVerdict([&caller, on_end = std::move(on_end)](const Result<std::string>& answer) {
-    if (!answer && answer.error().reason() == ErrorReason::kOldServers)
-      return AskOlderServerForStatus(caller, on_end);
-    Result<detail::VerdictReport> told = Decoded<detail::VerdictReport>(answer);
+  caller.AskForVerdict([on_end = std::move(on_end)](const Result<std::string>& answer) {
+    const Result<detail::VerdictReport> told = Decoded<detail::VerdictReport>(answer);
     if (!told) return on_end(told.error());
-    if (told->whole) return on_end(*told->whole);
-    told->report.status.verdict = told->verdict;
-    paxos::detail::MarkLaterFieldsUnknown(told->report.status);
-    on_end(told->report.status);
+    if (!told->whole) return on_end(Status(ErrorCode::kDamaged, "the answer has no status"));
+    on_end(*told->whole);
   });
 }
 
@@ -152,7 +134,6 @@ Status detail::CauseWrites(const ClientOptions& options) {
 void detail::CompareOutline(Caller& caller, std::uint32_t own, Callback<Outline> on_end) {
   caller.AskForOutline([own, on_end = std::move(on_end)](const Result<std::string>& answer) {
     const Result<Outline> theirs = Decoded<Outline>(answer);
-    if (!theirs && theirs.error().reason() == ErrorReason::kOldServers) return on_end(Outline{});
     if (!theirs || own == 0 || theirs->first_state == 0 || theirs->first_state == own)
       return on_end(theirs);
     on_end(Status(

@@ -32,7 +32,7 @@ Result<NodeStatus> FetchOwnStatus(const ClientOptions& options);
 // Gives each voter's disk something to write: it opens a session and closes it, and waits for that
 // on this thread.
 Status CauseWrites(const ClientOptions& options);
-// kForeign if the server has another first state than `own`. A server of 0.3 gives an empty one.
+// kForeign if the server has another first state than `own`.
 void CompareOutline(Caller& caller, std::uint32_t own, Callback<Outline> on_end);
 Result<Outline> FetchOutline(const ClientOptions& options, std::uint32_t own);
 // [U3] Those that are agreed in the log; empty if there are none.

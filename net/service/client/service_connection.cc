@@ -3,13 +3,12 @@
 #include <limits>
 #include <utility>
 
+#include "net/clients/port_protocol.h"
 #include "net/service/client/shared_connections.h"
 #include "net/service/names.h"
 #include "net/service/protocol.h"
 
 namespace paxos::service::detail {
-
-using paxos::detail::ServerKind;
 
 ServiceConnection::ServiceConnection(net::Runtime& runtime, SessionClient& client, Events events)
     : runtime_(runtime),
@@ -35,8 +34,7 @@ void ServiceConnection::Open(const Connect& wish) {
   Close();
   if (near_port_ != nullptr && near_port_->IsOpenAt(wish.endpoint)) {
     near_.emplace(runtime_, near_port_,
-                  NearConnection::Events{[this] { events_.on_connected(ServerKind::kChecksTies); },
-                                         events_.on_response,
+                  NearConnection::Events{events_.on_connected, events_.on_response,
                                          std::bind_front(&ServiceConnection::OnClosed, this)});
     return;
   }
@@ -68,10 +66,10 @@ bool ServiceConnection::is_connected() const {
 }
 
 Status ServiceConnection::OnConnected(net::Connection& connection, const net::Hello& theirs) {
-  if (theirs.levels.machine >= kBatchesServiceLevel) connection.SendBatches();
+  if (Status release = net::detail::CheckRelease(theirs); !release.ok()) return release;
+  connection.SendBatches();
   cluster_ = theirs.cluster;
-  const bool is_older = theirs.levels.machine < kTiesServiceLevel;
-  events_.on_connected(is_older ? ServerKind::kOlder : ServerKind::kChecksTies);
+  events_.on_connected();
   return Status::Ok();
 }
 

@@ -19,7 +19,7 @@ namespace paxos::service::detail {
 class ServiceConnection final : private net::detail::ServerConnectionEvents {
  public:
   struct Events {
-    std::function<void(paxos::detail::ServerKind server)> on_connected{};
+    std::function<void()> on_connected{};
     // An encoded SessionResponse. An error closes the connection.
     std::function<Status(std::string_view response)> on_response{};
     // Also if it was never made.

@@ -1,5 +1,4 @@
 // The claims that one command holds on hosts (ClaimHost in host_protocol.h), until it is destroyed.
-// Hosts of release 0.5 take none.
 #pragma once
 
 #include <cstdint>

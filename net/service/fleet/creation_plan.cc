@@ -88,7 +88,7 @@ Result<NewGroup> PlanNewGroup(const Survey& survey, const std::string& name, Pla
   Origin origin;
   if (!survey.known.InstancesOf(name).empty())
     origin.epoch = std::max(EpochOfToday(), LastEpochOf(survey, name) + 1);
-  auto founders = placer.Place(name, replicas, {.needs_register = origin.epoch > 0});
+  auto founders = placer.Place(name, replicas);
   if (!founders) return founders.error();
   return NewGroup{name, *std::move(founders), origin};
 }

@@ -63,7 +63,7 @@ Status PlanDeletion(const Surveyor& surveyor, const Survey& survey, const std::s
     return surveyor.OptionsOf(survey, group).error();
   if (Status can = CheckCanEnd(survey, group); !can.ok()) return can;
   if (std::ranges::none_of(survey.hosts, KeepsRegister))
-    return {ErrorCode::kForeign, "these hosts are too old to delete a group: upgrade them"};
+    return {ErrorCode::kUnavailable, "all hosts that answer are retired"};
   if (!instance.empty()) return EndTwin(survey, group, instance, ending);
   EndAllOf(survey, group, Fate::kDeleted, ending);
   return Status::Ok();
@@ -150,7 +150,7 @@ Status TellAllOfRetirement(const Surveyor& surveyor, const Survey& survey, const
     if (host.trouble.ok())
       return {ErrorCode::kForeign, "the server at " + host.address +
                                        " keeps no register, so the certificate still works there. "
-                                       "Only hosts do, from release 0.6 on"};
+                                       "Only hosts do"};
     return {ErrorCode::kUnavailable,
             SilenceOf(host).message() +
                 ". The others refuse the certificate, and tell that host when it is back"};
@@ -172,14 +172,11 @@ Status CheckCanEnd(const Survey& survey, const std::string& group) {
     if (!host.has_factory)
       return {ErrorCode::kInvalidArgument,
               host.self.name + " has " + group + ", and is no host with a factory"};
-    if (!KeepsRegister(host) && paxos::detail::IsAtWork(replica->verdict))
-      return {ErrorCode::kForeign, "host " + host.self.name + " has " + group +
-                                       ", and is too old to end a group that serves: upgrade it"};
   }
   return Status::Ok();
 }
 
-// A host of release 0.5 needs an order, and so does a directory that does not say what it is.
+// A directory that does not say what it is needs an order.
 Result<Survey> AwaitSetAside(const Surveyor& surveyor, const GroupNames& groups) {
   constexpr int kPatiencesOfSettingAside = 3;
   const auto check = [&](const Survey& survey) {
@@ -192,7 +189,7 @@ Result<Survey> AwaitSetAside(const Surveyor& surveyor, const GroupNames& groups)
         const bool is_wanted = is_unknown && !LivingInstancesOf(survey, group).empty();
         if (is_unknown ? is_wanted : !survey.known.HasEnded(group, replica->instance)) continue;
         waits = {ErrorCode::kUnavailable, "host " + host.self.name + " still has " + group};
-        if (KeepsRegister(host) && !is_unknown) continue;
+        if (!is_unknown) continue;
         const auto done = surveyor.LinkTo(host)->Ask({group, SetReplicaAside{replica->node}});
         if (!done) return done.error().Annotate("host " + host.self.name);
       }

@@ -7,9 +7,8 @@
 namespace paxos::service::detail {
 namespace {
 
-bool HasItsInstanceId(const HostInfo& host, const ReplicaInfo& replica) {
-  return replica.instance.id != InstanceId{} || !KeepsRegister(host) ||
-         replica.members->levels.core < kInstanceLevel;
+bool HasItsInstanceId(const ReplicaInfo& replica) {
+  return replica.instance.id != InstanceId{} || replica.members->levels.core < kInstanceLevel;
 }
 
 Status CheckAllServe(const Survey& survey, const std::vector<NewGroup>& groups) {
@@ -18,7 +17,7 @@ Status CheckAllServe(const Survey& survey, const std::vector<NewGroup>& groups) 
       const HostInfo* const host = survey.FindHost(founder.name);
       const ReplicaInfo* const replica = host != nullptr ? host->ReplicaOf(group.name) : nullptr;
       if (replica != nullptr && replica->verdict.is_ready && replica->members &&
-          IsFounded(*replica->members) && HasItsInstanceId(*host, *replica))
+          IsFounded(*replica->members) && HasItsInstanceId(*replica))
         continue;
       return {ErrorCode::kUnavailable,
               group.name + " on host " + founder.name + " is " +
@@ -64,8 +63,7 @@ Status FoundOnHosts(const Surveyor& surveyor, const Survey& survey, const Claims
   for (const MemberInfo& founder : group.founders) servers.push_back(ServerTextOf(founder));
   for (const MemberInfo& founder : group.founders) {
     const HostInfo& host = *survey.FindHost(founder.name);
-    HostRequest order{group.name, FoundReplica{servers}};
-    if (KeepsRegister(host)) order.body = FoundInstance{claims.token(), servers, group.origin};
+    const HostRequest order{group.name, FoundInstance{claims.token(), servers, group.origin}};
     const auto made =
         (group.origin.backup ? surveyor.SlowLinkTo(host) : surveyor.LinkTo(host))->Ask(order);
     if (made) continue;
@@ -80,7 +78,6 @@ void UndoOnHosts(const Surveyor& surveyor, const Survey& survey, const Claims& c
                  const NewGroup& group) {
   for (const MemberInfo& founder : group.founders) {
     const HostInfo& host = *survey.FindHost(founder.name);
-    if (!KeepsRegister(host)) continue;
     const UndoFounding order{claims.token(), FounderIdIn(group.origin, group.name, founder.name)};
     if (const auto undone = surveyor.LinkTo(host)->Ask({group.name, order}); !undone)
       surveyor.Say(Severity::kWarning, group.name + " may be left on host " + founder.name + ": " +

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/clients/port_protocol.h"
 #include "net/service/host/directory.h"
 #include "net/service/protocol.h"
 #include "net/service/shortage.h"
@@ -108,14 +109,15 @@ void HostLink::OnNotConnected(const Status& why) {
 
 // The names of groups become names of files.
 Status HostLink::OnFrame(const Frame& frame) {
-  Result<HostResponse> response = Decode<HostResponse>(frame.payload, VersionOfGroup(frame.group));
+  if (frame.group < kReasonsGroup) {  // a host's hello does not show its release
+    answer_ = net::detail::ServerIsTooOld();
+    return Status::Ok();
+  }
+  Result<HostResponse> response = paxos::detail::DecodeWithReasons<HostResponse>(frame.payload);
   if (!response) return response.error();
-  for (ReplicaInfo& replica : response->host.replicas) {
+  for (const ReplicaInfo& replica : response->host.replicas)
     if (Status named = CheckGroupName(replica.group); !named.ok())
       return named.Annotate("it lists a group");
-    if (replica.members && replica.instance == InstanceKey{})  // from a host of release 0.5
-      replica.instance = KeyOf(*replica.members);
-  }
   known_ = std::move(response->known);
   if (response->code == ErrorCode::kOk)
     answer_ = std::move(response->host);

@@ -23,7 +23,7 @@ class HostLink final : private net::detail::ServerConnectionEvents {
   Result<HostInfo> Ask(const HostRequest& request);
   // Ask, for a request that gets bytes.
   Result<std::string> Fetch(const HostRequest& request);
-  // All pages. kForeign: the server there is no host, or one that does not know the protocol.
+  // All pages. kForeign: the server there is no host, or with kOldServers one older than 0.6.
   Result<HostInfo> Describe();
   // Sends the part of `news` that the host's certificate names, and returns the host's register if
   // `request` wants it.

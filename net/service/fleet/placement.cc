@@ -88,9 +88,9 @@ Result<Placer> Placer::Make(const Survey& survey, const AdminClient::Names& host
   return Placer(survey, *std::move(loads));
 }
 
-// A host of release 0.5 does not tell its room. What a host has of the name makes way.
+// What a host has of the name makes way.
 Result<std::vector<MemberInfo>> Placer::Place(const std::string& group, std::size_t replicas,
-                                              const Wishes& wishes) {
+                                              const AdminClient::Names& preferred) {
   AdminClient::Names hosts = LightestFirst(loads_);
   if (hosts.size() < replicas) {
     return Status(ErrorCode::kConflict,
@@ -101,12 +101,7 @@ Result<std::vector<MemberInfo>> Placer::Place(const std::string& group, std::siz
   Status obstacle;
   std::erase_if(hosts, [&](const std::string& name) {
     const HostInfo& host = *survey_->FindHost(name);
-    if (!KeepsRegister(host) && wishes.needs_register) {
-      obstacle = {ErrorCode::kForeign, "host " + name + " is too old for that: upgrade it"};
-      return true;
-    }
-    if (!KeepsRegister(host) || added_[name] < host.room || host.ReplicaOf(group) != nullptr)
-      return false;
+    if (added_[name] < host.room || host.ReplicaOf(group) != nullptr) return false;
     obstacle = {ErrorCode::kOverloaded, "host " + name + " has room for " +
                                             std::to_string(host.room) +
                                             " more groups. Raise its HostOptions::groups_max, or "
@@ -117,8 +112,7 @@ Result<std::vector<MemberInfo>> Placer::Place(const std::string& group, std::siz
   const auto can_take = [&](const std::string& name) {
     return std::ranges::count(hosts, name) > 0;
   };
-  if (wishes.preferred.size() == replicas && std::ranges::all_of(wishes.preferred, can_take))
-    hosts = wishes.preferred;
+  if (preferred.size() == replicas && std::ranges::all_of(preferred, can_take)) hosts = preferred;
   hosts.resize(replicas);
   std::vector<MemberInfo> founders;
   for (const std::string& name : hosts) {

@@ -23,13 +23,10 @@ class Placer {
   // `survey` must outlive it. Empty `hosts` are as in AdminClient.
   static Result<Placer> Make(const Survey& survey, const AdminClient::Names& hosts);
 
-  struct Wishes {
-    AdminClient::Names preferred{};  // all of these, if they are as many and all can take it
-    bool needs_register = false;     // the group has an epoch
-  };
-  // Otherwise those with the fewest replicas.
+  // The `preferred` hosts, if they are as many and all can take the group. Otherwise those with the
+  // fewest replicas.
   Result<std::vector<MemberInfo>> Place(const std::string& group, std::size_t replicas,
-                                        const Wishes& wishes);
+                                        const AdminClient::Names& preferred = {});
 
  private:
   Placer(const Survey& survey, Loads loads) : survey_(&survey), loads_(std::move(loads)) {}

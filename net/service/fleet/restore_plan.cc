@@ -169,8 +169,7 @@ class RestorePlanner {
     const std::vector<std::string> homes =
         backup.homes.empty() ? HomesOf(survey_, name) : backup.homes;
     const std::size_t before = homes.empty() ? Placement{}.replicas : homes.size();
-    auto founders = placer_.Place(name, wish_.replicas != 0 ? wish_.replicas : before,
-                                  {.preferred = homes, .needs_register = true});
+    auto founders = placer_.Place(name, wish_.replicas != 0 ? wish_.replicas : before, homes);
     if (!founders) return founders.error().Annotate(name);
     plan_.groups.push_back({name, *std::move(founders)});
     Register& ending = plan_.endings[name];

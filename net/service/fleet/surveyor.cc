@@ -25,6 +25,7 @@ Status CheckSomeAnswer(const Survey& survey) {
   for (const HostInfo& host : survey.hosts) {
     if (host.trouble.ok()) return Status::Ok();
     if (host.trouble.code() == ErrorCode::kNotPermitted) code = ErrorCode::kNotPermitted;
+    if (host.trouble.reason() == ErrorReason::kOldServers) code = ErrorCode::kForeign;
     troubles += (troubles.empty() ? "" : "; ") + host.address + ": " + host.trouble.message();
   }
   return {code, "no server answers: " + troubles};
@@ -98,7 +99,8 @@ Result<Survey> Surveyor::Take(const Register& also) const {
 HostAnswer Surveyor::Ask(const std::string& address, const Search::Wanted& wanted) const {
   HostLink link(address, tls_, AnswerTime());
   Result<HostInfo> host = groups_ != nullptr ? link.Describe() : Status(ErrorCode::kForeign, "");
-  const bool is_lone = !host && host.error().code() == ErrorCode::kForeign;
+  const bool is_lone = !host && host.error().code() == ErrorCode::kForeign &&
+                       host.error().reason() != ErrorReason::kOldServers;
   if (is_lone) host = AskEachGroup(address, wanted.groups);
   const auto told = host ? RegisterOf(link, host->register_digest) : host.error();
   if (!told)

@@ -26,8 +26,8 @@ class HostPort::Visitor final : public net::detail::ClientListener::Client {
   void Answer(const Status& status, HostInfo host = {}, std::string known = {}) {
     is_waiting_ = false;
     const HostResponse response{status.code(), status.message(), std::move(host), std::move(known)};
-    connection().Send(FrameType::kClientResponse, group_, [&](std::string* out) {
-      BinaryWriter(out, VersionOfGroup(group_)).Write(response);
+    connection().Send(FrameType::kClientResponse, kReasonsGroup, [&](std::string* out) {
+      BinaryWriter(out, paxos::detail::kReasonsVersion).Write(response);
     });
   }
 
@@ -71,12 +71,21 @@ class HostPort::Visitor final : public net::detail::ClientListener::Client {
   Status OnRequest(const Frame& frame) override {
     if (std::exchange(is_waiting_, true))
       return {ErrorCode::kInvalidArgument, "it has not waited for its answer"};
-    group_ = std::min(frame.group, kReasonsGroup);
+    if (frame.group < kReasonsGroup) return RefuseOldClient();
     const Result<HostRequest> request = Decode<HostRequest>(frame.payload);
     if (const Status checked = Check(request); !checked.ok())
       Answer(checked);
     else
       std::visit([&](const auto& body) { On(request->group, body); }, request->body);
+    return Status::Ok();
+  }
+
+  // In the encoding of release 0.5, whose tools try again after any other code.
+  Status RefuseOldClient() {
+    is_waiting_ = false;
+    const Status why = ClientIsTooOld();
+    NoteRefusal(why);
+    connection().Send(FrameType::kClientResponse, 0, HostResponse{why.code(), why.message()});
     return Status::Ok();
   }
 
@@ -86,6 +95,7 @@ class HostPort::Visitor final : public net::detail::ClientListener::Client {
   void On(const std::string& /*group*/, const ExchangeRegisters& request) {
     owner_.Exchange(*this, request);
   }
+  void On(const std::string& /*group*/, const FoundReplica& /*order*/) { Answer(ClientIsTooOld()); }
   void On(const std::string& /*group*/, const ClaimHost& claim) { owner_.Claim(*this, claim); }
   void On(const std::string& /*group*/, const HasSeenName& asked) {
     using enum net::Certified::Role;
@@ -103,7 +113,6 @@ class HostPort::Visitor final : public net::detail::ClientListener::Client {
   HostPort& owner_;
   net::Timer patience_;
   net::Certified who_{.user = kAdminUser, .groups = {"*"}};  // as everybody is without TLS
-  std::uint32_t group_ = 0;                                  // of its frames
   bool is_waiting_ = false;
 };
 
@@ -197,8 +206,7 @@ void HostPort::Order(Visitor& visitor, const std::string& group, const Body& bod
   if constexpr (requires { body.token; }) {
     if (Status held = claims_.CheckHeldBy(body.token); !held.ok()) return visitor.Answer(held);
   }
-  if constexpr (std::is_same_v<Body, FoundReplica> || std::is_same_v<Body, JoinReplica> ||
-                std::is_same_v<Body, FoundInstance>) {
+  if constexpr (std::is_same_v<Body, JoinReplica> || std::is_same_v<Body, FoundInstance>) {
     if (claims_.IsDraining(net::Now()))
       return visitor.Answer({ErrorCode::kConflict, "it is being drained"});
     // A tool that is killed and run again must see what its first run has ordered.

@@ -23,7 +23,7 @@ struct DescribeHost {
 inline constexpr std::size_t kReplicasPerPage = 256;
 
 // ---- These need a host with a factory.
-// Host::Init, unless it has the group.
+// Only tools older than 0.6 send it, so it is refused. It keeps the numbers of the later requests.
 struct FoundReplica {
   std::vector<std::string> servers{};
   friend PAXOS_SERIALIZE(FoundReplica, servers);
@@ -50,10 +50,10 @@ struct EraseSetAside {
   friend PAXOS_SERIALIZE(EraseSetAside);
 };
 
-// ---- These came with the register. A host knows them if it tells a HostInfo::register_digest.
-// Gets that digest, and on request HostResponse::known. It is the one request that a host may send
-// to another, which then takes and tells nothing unless the two are of the same fleet (kForeign).
-// An administrator is answered when `news` is durable.
+// ---- These are about the register.
+// Gets HostInfo::register_digest, and on request HostResponse::known. A host may send only this
+// request to another, which then takes and tells nothing unless the two are of the same fleet
+// (kForeign). An administrator is answered when `news` is durable.
 struct ExchangeRegisters {
   bool is_from_host = false;
   bool wants_register = false;
@@ -81,7 +81,7 @@ struct SendBackup {
   friend PAXOS_SERIALIZE(SendBackup, token, offset, bytes, is_last);
 };
 
-// FoundReplica in any epoch, and with the backup that was sent if `origin` names one.
+// Host::Init, unless it has the group, with the backup that was sent if `origin` names one.
 struct FoundInstance {
   std::uint64_t token = 0;
   std::vector<std::string> servers{};

@@ -108,11 +108,6 @@ Status SupervisedGroup::Init(const std::vector<std::string>& servers) {
   });
 }
 
-Status SupervisedGroup::Obey(const FoundReplica& order) {
-  if (!HasDirectory()) return Init(order.servers);
-  return Adopt();
-}
-
 Status SupervisedGroup::Obey(const JoinReplica& order) {
   if (HasDirectory()) return Adopt();
   return Make([&](const ServiceOptions& taken, ServiceMachine& machine) {

@@ -39,7 +39,6 @@ class SupervisedGroup {
   void Start();
   Status Init(const std::vector<std::string>& servers);
   Status Delete();
-  Status Obey(const FoundReplica& order);
   Status Obey(const JoinReplica& order);
   Status Obey(const SetReplicaAside& order);
   Status Obey(const EraseSetAside& order);

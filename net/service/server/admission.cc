@@ -46,19 +46,6 @@ Status CheckApart(const MemberInfo& self, const MemberInfo& other) {
   return {ErrorCode::kInvalidArgument, TitleOf(other) + " has " + shared + ": " + remedy};
 }
 
-// [U1] An older leader would refuse it with words that make no sense.
-Status CheckTakesReadReplicas(const MembersStatus& members) {
-  for (const MemberStatus& each : members.members) {
-    if (members.levels.core >= kReadReplicaLevel || !each.levels ||
-        each.levels->core >= kReadReplicaLevel)
-      continue;
-    return Status(ErrorCode::kInvalidArgument,
-                  TitleOf(each.member) + " is too old for read replicas: upgrade all servers first")
-        .WithReason(ErrorReason::kOldServers);
-  }
-  return Status::Ok();
-}
-
 Result<Setup> SetupOfJoiner(const ServiceOptions& options, const Joining& joining,
                             const MemberInfo& self, std::uint32_t level,
                             detail::Namesake namesake) {
@@ -75,10 +62,7 @@ Result<Setup> SetupOfJoiner(const ServiceOptions& options, const Joining& joinin
   const Result<NodeId> node = IdOfJoiner(options, members);
   if (!node) return node.error();
   setup.self.node = *node;
-  if (joining.is_read_replica) {
-    if (Status takes = CheckTakesReadReplicas(members); !takes.ok()) return takes;
-    setup.self.role = MemberRole::kReadReplica;
-  }
+  if (joining.is_read_replica) setup.self.role = MemberRole::kReadReplica;
   if (!joining.replaces.empty()) {
     const Result<NodeId> replaced = FindMember(members, joining.replaces, MemberRole::kVoter);
     if (!replaced) return replaced.error();

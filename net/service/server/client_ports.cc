@@ -69,7 +69,6 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   [[nodiscard]] bool is_known() const { return is_known_; }
   [[nodiscard]] const std::string& user() const { return user_; }
   [[nodiscard]] const std::string& host() const { return host_; }
-  [[nodiscard]] unsigned version() const { return version_; }
 
  private:
   [[nodiscard]] bool IsAdmin() const {
@@ -102,7 +101,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   }
 
   Status OnRequest(const Frame& frame) override {
-    version_ = detail::VersionOfGroup(frame.group);
+    if (frame.group < detail::kReasonsGroup) return RefuseOldClient(frame.payload);
     if (IsAdmitted()) return detail::PassRequest(owner_.events_, id(), frame.payload, IsAdmin());
     const auto request = Decode<SessionRequest>(frame.payload);
     if (!request) return request.error();
@@ -126,9 +125,24 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
     return Status::Ok();
   }
 
-  void Answer(RequestId request, const SessionAnswer& answer) {
+  // [X1] As for a removed server, a session is called expired, and the next Open is refused. If the
+  // connection were closed, the client would try one server after the other, and never say why.
+  Status RefuseOldClient(std::string_view payload) {
+    const auto request = Decode<SessionRequest>(payload);
+    if (!request) return request.error();
+    const Status why = detail::ClientIsTooOld();
+    NoteRefusal(why);
+    if (paxos::detail::SessionNamedIn(request->body))
+      Answer(request->id, CommandResult{SessionError::kExpired}, kFormatVersion);
+    else
+      Answer(request->id, Refused{why.message()}, kFormatVersion);
+    return Status::Ok();
+  }
+
+  void Answer(RequestId request, const SessionAnswer& answer,
+              unsigned version = paxos::detail::kReasonsVersion) {
     connection().Send(FrameType::kClientResponse, 0, [&](std::string* out) {
-      BinaryWriter(out, version_).Write(SessionResponse{request, answer});
+      BinaryWriter(out, version).Write(SessionResponse{request, answer});
     });
   }
 
@@ -151,7 +165,6 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   std::string user_;
   std::string host_;
   NodeId node_{};  // that its certificate names; 0 for a user or a host
-  unsigned version_ = kFormatVersion;
   bool is_known_ = false;
   bool is_admin_ = false;
 };
@@ -183,7 +196,7 @@ Status ClientPorts::Open(net::Runtime& runtime, const net::Address& address, Clu
   const net::Hello hello{.role = net::Role::kPeer,
                          .cluster = cluster,
                          .node = self,
-                         .levels = {.machine = detail::kTiesServiceLevel}};
+                         .levels = {.machine = detail::kServiceLevel}};
   return clients_.Open(runtime, options, GreetingOf(hello)).Annotate("the address for clients");
 }
 
@@ -203,11 +216,6 @@ bool ClientPorts::HasRoom(ConnectionId connection) const {
   const auto* port = clients_.Find<Port>(connection);
   return port != nullptr && port->connection().is_open() &&
          port->connection().queued_bytes() < ClientConnectionOptions().write_bytes_max / 2;
-}
-
-unsigned ClientPorts::VersionOf(ConnectionId connection) const {
-  const auto* port = clients_.Find<Port>(connection);
-  return port == nullptr ? paxos::detail::kReasonsVersion : port->version();  // a near one
 }
 
 std::string_view ClientPorts::UserOf(ConnectionId connection) const {

@@ -57,8 +57,6 @@ class ClientPorts final {
   bool Send(const Asker& to, const std::string& response);
   // Whether the connection is open, and has room for the largest reply.
   [[nodiscard]] bool HasRoom(ConnectionId connection) const;
-  // Of the descriptions that the client reads.
-  [[nodiscard]] unsigned VersionOf(ConnectionId connection) const;
   // As CallContext::user.
   [[nodiscard]] std::string_view UserOf(ConnectionId connection) const;
   // The host whose certificate the client has shown, or empty.

@@ -81,10 +81,9 @@ ChangeAnswer LeadPlacement::HandOver(NodeId to) {
       return {ChangeState::kUnderWay, "asking " + TitleOf(*successor) + " whether it can serve"};
     }
     if (!probed_.obstacle.empty()) {
-      return paxos::detail::RefuseChange(TitleOf(*successor) + " " +
-                                             paxos::detail::kMemberDownWords +
-                                             ", as its clients see it: " + probed_.obstacle,
-                                         ErrorReason::kMembersNotReady);
+      return paxos::detail::RefuseChange(
+          TitleOf(*successor) + " is down or behind, as its clients see it: " + probed_.obstacle,
+          ErrorReason::kMembersNotReady);
     }
   }
   return sessions_.node().HandOver(now, to);

@@ -316,7 +316,9 @@ void Server::OnInquiry(const Asker& asker, const Question& question, bool is_adm
   if (!apply_.Admit(asker.connection, question.payload.size()))
     return OnAnswer(asker, RetryReason::kOverloaded);
   const Result<Inquiry> inquiry = Decode<Inquiry>(question.payload);
-  if (!inquiry) return OnAnswer(asker, Refused{kUnknownQuestion, ErrorReason::kOldServers});
+  if (!inquiry)
+    return OnAnswer(asker,
+                    Refused{"this server does not know that question", ErrorReason::kOldServers});
   const bool needs_admin = std::holds_alternative<MemberChange>(*inquiry) ||
                            std::holds_alternative<HandOverInquiry>(*inquiry) ||
                            std::holds_alternative<detail::HoldInquiry>(*inquiry) ||
@@ -365,8 +367,8 @@ void Server::OnAnswer(const Asker& asker, ServerAnswer answer) {
   EncodeTo(asker.request, &response_);
   AppendAnswer(answer, &response_);
   if (!SendResponse(asker))
-    SendAnswer(asker,
-               Refused{kCallTookEffect + TooLarge("its reply"), ErrorReason::kReplyTooLarge});
+    SendAnswer(asker, Refused{"the call has taken effect, but " + TooLarge("its reply"),
+                              ErrorReason::kReplyTooLarge});
 }
 
 void Server::On(const Asker& asker, const Question& question) {
@@ -412,17 +414,9 @@ bool Server::SendResponse(const Asker& asker) {
 }
 
 bool Server::SendAnswer(const Asker& asker, const SessionAnswer& answer) {
-  const bool has_reason = std::holds_alternative<Refused>(answer);
-  BinaryWriter(&response_, has_reason ? ports_.VersionOf(asker.connection) : kFormatVersion)
+  BinaryWriter(&response_, paxos::detail::kReasonsVersion)
       .Write(std::pair<RequestId, const SessionAnswer&>(asker.request, answer));
   return SendResponse(asker);
-}
-
-template <class Report>
-std::string Server::EncodeFor(const Asker& asker, const Report& report) const {
-  std::string bytes;
-  BinaryWriter(&bytes, ports_.VersionOf(asker.connection)).Write(report);
-  return bytes;
 }
 
 void Server::TellIfRoom(const Asker& asker, SessionAnswer answer) {
@@ -440,7 +434,8 @@ void Server::On(const Asker& asker, const detail::VerdictInquiry& /*inquiry*/) {
   NodeStatus current = status();
   if (machine_complaint_)
     paxos::detail::AddWait(current, machine_complaint_(), VerdictCause::kSlowMachine);
-  Tell(asker, EncodeFor(asker, detail::VerdictReport{{current}, current.verdict, current}));
+  Tell(asker, paxos::detail::EncodeWithReasons(
+                  detail::VerdictReport{{current}, current.verdict, current}));
 }
 
 void Server::On(const Asker& asker, const OutlineInquiry& /*inquiry*/) {
@@ -485,7 +480,7 @@ void Server::On(const Asker& asker, const detail::KeepInquiry& inquiry) {
 
 void Server::Tell(const Asker& asker, const ChangeAnswer& answer) {
   if (answer.state == ChangeState::kNotLeader) return sessions_.AnswerWhereToAsk(asker);
-  Tell(asker, EncodeFor(asker, answer));
+  Tell(asker, paxos::detail::EncodeWithReasons(answer));
 }
 
 void Server::Tell(const Asker& asker, std::string payload) {

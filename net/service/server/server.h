@@ -123,8 +123,6 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   // These two are false if it is too large.
   bool SendResponse(const Asker& asker);
   bool SendAnswer(const Asker& asker, const SessionAnswer& answer);
-  template <class Report>
-  [[nodiscard]] std::string EncodeFor(const Asker& asker, const Report& report) const;
   void TellIfRoom(const Asker& asker, SessionAnswer answer);
   void Tell(const Asker& asker, const ChangeAnswer& answer);
   void Tell(const Asker& asker, std::string payload);

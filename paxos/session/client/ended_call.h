@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <variant>
 
@@ -29,14 +28,12 @@ struct CallError {
   static constexpr const char* kName = "CallError";
   CallFailure why{};
   std::string message{};
-  std::optional<ErrorReason> reason{};  // of the refusal behind it; read it with ReasonOf
+  ErrorReason reason{};  // of the refusal that caused it
   friend bool operator==(const CallError& a, const CallError& b) {
     return a.why == b.why && a.message == b.message;
   }
 };
-inline ErrorReason ReasonOf(const CallError& error) {
-  return detail::ReasonOr(error.reason, detail::Said::kRefusal, error.message);
-}
+inline ErrorReason ReasonOf(const CallError& error) { return error.reason; }
 
 // Ensure: at least this much validity was left when it completed.
 struct Ensured {

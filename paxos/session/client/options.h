@@ -66,10 +66,6 @@ struct CalledService {
   // connection over it, one after the other. Let the largest frame be 16 KiB larger: a request has
   // more in it than the payload.
   std::size_t payload_bytes_max = 64 * 1024;
-  // How a refusal begins that a server sends in place of the reply to an executed call; empty if
-  // the servers send none. Such a refusal ends the call, however often the call was sent.
-  // So does one with the reason kReplyTooLarge, which needs no words.
-  std::string executed_refusal{};
   // While so many bytes of long calls await their answers, the next calls wait in the client. Keep
   // it below the leader's pending_bytes_max, or one client makes the leader refuse calls.
   std::size_t sent_bytes_max = SIZE_MAX;

@@ -113,8 +113,7 @@ void PendingCalls::CompleteCutOff(CallId id) {
     EndUnsureWait(cancel->target, why);
   const bool was_sent_before = Find(id)->sendings > 1;
   if (was_sent_before)
-    return Complete(id, CallError{CallFailure::kUnreachable, why + ": the outcome is unknown",
-                                  ErrorReason::kUnspecified});
+    return Complete(id, CallError{CallFailure::kUnreachable, why + ": the outcome is unknown"});
   Complete(id, CallError{CallFailure::kRefused, why});
 }
 
@@ -199,8 +198,7 @@ void PendingCalls::RepeatRefusedTarget(CallId id) {
 void PendingCalls::OnCancelRefused(std::uint64_t target, const std::string& why) {
   const std::optional<CallId> id = FindWait(target);
   if (id && Find(*id)->refusal)
-    Complete(*id, CallError{CallFailure::kUnreachable, why + ": the outcome is unknown",
-                            ErrorReason::kUnspecified});
+    Complete(*id, CallError{CallFailure::kUnreachable, why + ": the outcome is unknown"});
 }
 
 // ---- searches -------------------------------------------------------------------------------

@@ -12,10 +12,9 @@ bool SaysAnything(const Tie& tie) { return tie != Tie{tie.session}; }
 
 }  // namespace
 
-void ClientTies::OnConnected(std::optional<ServerKind> server) {
-  server_ = server;
+void ClientTies::OnConnected() {
   instance_ = {};
-  is_due_ = server == ServerKind::kChecksTies;
+  is_due_ = false;
   has_named_sessions_ = false;
 }
 
@@ -48,13 +47,6 @@ std::set<SessionId> ClientTies::Begin(Tie newest, std::set<SessionId> closing) {
   ties_.push_back(newest);
   is_due_ = has_named_sessions_;
   return closing;
-}
-
-std::set<SessionId> ClientTies::BeyondOlderServer() const {
-  std::set<SessionId> sessions;
-  for (const Tie& tie : ties_)
-    if (tie.instance != InstanceId{}) sessions.insert(tie.session);
-  return sessions;
 }
 
 }  // namespace paxos::detail

@@ -1,7 +1,6 @@
 // What a SessionClient remembers about where its sessions were opened (paxos/session/tie.h).
 #pragma once
 
-#include <optional>
 #include <set>
 #include <vector>
 
@@ -11,8 +10,10 @@ namespace paxos::detail {
 
 class ClientTies {
  public:
-  // ---- the connection. No `server`: the client's owner knows nothing of ties.
-  void OnConnected(std::optional<ServerKind> server);
+  // ---- the connection
+  void OnConnected();
+  // After OnConnected. Without this no ties are sent, since the server may know nothing of them.
+  void OnServerChecksTies() { is_due_ = true; }
   void OnInstance(InstanceId instance) { instance_ = instance; }
   // This connection's server has confirmed that the newest session lives.
   void OnConfirmed();
@@ -23,16 +24,11 @@ class ClientTies {
   // so that their Close must not be sent again.
   std::set<SessionId> Begin(Tie newest, std::set<SessionId> closing);
 
-  // [U1] No older server takes part in a cluster that has an instance id. These are the sessions
-  // that the connected server cannot have for that reason.
-  [[nodiscard]] std::set<SessionId> BeyondOlderServer() const;
-  [[nodiscard]] bool is_at_older_server() const { return server_ == ServerKind::kOlder; }
   // What the last connection's server has said; 0: nothing.
   [[nodiscard]] InstanceId instance() const { return instance_; }
 
  private:
   Ties ties_;
-  std::optional<ServerKind> server_;
   InstanceId instance_{};
   bool is_due_ = false;
   bool has_named_sessions_ = false;  // on this connection

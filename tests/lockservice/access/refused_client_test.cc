@@ -12,7 +12,7 @@ using RefusedClientTest = ClientFixture;
 TEST_F(RefusedClientTest, ACallThatIsForbiddenFailsAsNotPermittedAndTheSessionGoesOn) {
   OpenSession();
   const CallId call = Acquire();
-  Answer(LastId(), Refused{"not permitted: user ann may not take \"door\""});
+  Answer(LastId(), detail::ForbidCall("user ann may not take \"door\""));
   EXPECT_EQ(lockservice::FailureOf(*ResultOf(call)),
             paxos::Status(paxos::ErrorCode::kNotPermitted, "user ann may not take \"door\""));
   EXPECT_EQ(client.state(now), SessionState::kSafe);

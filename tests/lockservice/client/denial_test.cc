@@ -65,7 +65,7 @@ TEST(DenialTest, ARetryHelpsOnlyWithWhatCanPass) {
 TEST(DenialTest, AForbiddenSessionLeavesOpenWhatBecameOfItsCalls) {
   const Refused refused = Forbid(CloseRequest{}, "wrong token");
   for (const CallFailure why : {CallFailure::kSessionLost, CallFailure::kRefused}) {
-    const paxos::Status failure = FailureOf(CallError{why, refused.why});
+    const paxos::Status failure = FailureOf(CallError{why, refused.why, refused.reason});
     EXPECT_EQ(failure.reason(), paxos::ErrorReason::kSessionForbidden);
     EXPECT_TRUE(failure.MayHaveTakenEffect());
   }

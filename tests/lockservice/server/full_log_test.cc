@@ -77,7 +77,9 @@ TEST(ClientOfAFullLogTest, SaysWhyNoSessionIsOpened) {
   const LinkId link = client.TakeOutput().connect->link;
   client.OnConnected(now, link);
   const Request sent = client.TakeOutput().send.at(0);
-  client.OnResponse(now, link, Response{sent.id, Refused{"the log is full (4 KiB): ..."}});
+  client.OnResponse(
+      now, link,
+      Response{sent.id, Refused{"the log is full (4 KiB): ...", paxos::ErrorReason::kLogFull}});
   const std::vector<Completion> done = client.TakeOutput().done;
   ASSERT_EQ(done.size(), 1U);
   EXPECT_EQ(done[0].call, open);

@@ -95,8 +95,24 @@ TEST(HelloTest, RefusesAVersionThatTheLogHasLeftBehind) {
   expected.levels = {.core = 2, .machine = 1};
   EXPECT_EQ(
       CheckHello(PeerHello(), expected).ToString(),
-      "not permitted: node 2 runs a version that is too old: it understands level 1.1, and the log "
-      "is at 2.1; upgrade it");
+      "not permitted: node 2 runs a version that is too old: it understands level 1.1, and the "
+      "cluster needs 2.1; upgrade it");
+}
+
+TEST(HelloTest, U1_OnlyANodeWithAFloorCallsAPeerOlderThanTheFloorsRelease) {
+  HelloExpectations expected = Expectations();
+  expected.levels = {.core = kCoreLevel};
+  Hello hello = PeerHello();
+  const auto says = [&](std::uint32_t core, const char* words) {
+    hello.levels.core = core;
+    const Status why = CheckHello(hello, expected);
+    return why.code() == ErrorCode::kNotPermitted && why.reason() == ErrorReason::kOldServers &&
+           why.message().contains(words);
+  };
+  EXPECT_TRUE(says(1, "the cluster needs"));
+  expected.floor = {.core = kCoreFloor};
+  EXPECT_TRUE(says(kCoreFloor - 1, "older than 0.6"));
+  EXPECT_TRUE(says(kCoreFloor, "the cluster needs"));
 }
 
 TEST(HelloTest, RefusesAnotherCluster) {

@@ -48,18 +48,15 @@ TEST_F(LinkPingsTest, AnIdleLinkStays) {
   EXPECT_TRUE(KeepsItsLink());
 }
 
-TEST_F(LinkPingsTest, APeerThatNeverPingsKeepsItsLinkAndGetsOnePing) {
-  const auto older = Greet(5);
-  ASSERT_TRUE(Confirm(*older));
-  EXPECT_TRUE(KeepsItsLink());
-  EXPECT_EQ(older->heard.frames.size(), 2U);
+TEST_F(LinkPingsTest, APeerThatNeverPingsLosesItsLink) {
+  const auto mute = Greet(5);
+  ASSERT_TRUE(Confirm(*mute));
+  EXPECT_TRUE(Run([&] { return downs_ > 0; }));
 }
 
 TEST_F(LinkPingsTest, AFrameThatTakesLongToArriveIsNoSilence) {
   const auto slow = Greet(5);
   ASSERT_TRUE(Confirm(*slow));
-  slow->hello.protocol = detail::kPingProtocol;
-  slow->SayHello();
   std::string frame;
   AppendFrame(FrameType::kPeerMessage, 0, Bytes(std::string(10'000, 'x')), &frame);
   Timer pace(runtime_);

@@ -8,18 +8,13 @@
 namespace paxos::service::batches_test {
 namespace {
 
-std::string SentToLevel(std::uint32_t level) {
+TEST(CallerBatchesTest, TheQuestionsOfOneTurnTravelTogether) {
   net::Runtime runtime;
-  net::ServerWithoutBatches server(runtime, level);
+  net::ServerWithoutBatches server(runtime, detail::kServiceLevel);
   const auto caller = *Caller::Make(runtime, {.servers = server.address(), .timeout = kPatience});
   for (int i = 0; i < 5; ++i)
     caller->Ask(Question{"sum"}, [](const Result<std::string>& /*end*/) {});
-  return server.Await(5);
-}
-
-TEST(CallerBatchesTest, OnlyServersOfTheirLevelGetThem) {
-  EXPECT_EQ(SentToLevel(1), "single requests");
-  EXPECT_EQ(SentToLevel(2), "a batch");
+  EXPECT_EQ(server.Await(5), "a batch");
 }
 
 class ServiceBatchesTest : public ServiceCluster {

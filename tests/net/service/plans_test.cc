@@ -20,7 +20,8 @@ class PlansTest : public testing::Test {
   [[nodiscard]] std::vector<HostInfo> Hosts() const {
     std::vector<HostInfo> all;
     for (const char name : hosts_) {
-      HostInfo& host = all.emplace_back(HostInfo{.self = MemberOf(name), .has_factory = true});
+      HostInfo& host =
+          all.emplace_back(HostInfo{.self = MemberOf(name), .has_factory = true, .room = 1000});
       for (const auto& [group, letters] : groups_) {
         if (letters.find(name) == std::string::npos) continue;
         MembersStatus view{.node = host.self.node,

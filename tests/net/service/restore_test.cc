@@ -60,7 +60,7 @@ class RestoreTest : public FleetTest {
         return Status::Ok();
       }
       Status OnFrame(const Frame& frame) override {
-        const auto response = Decode<SessionResponse>(frame.payload);
+        const auto response = paxos::detail::DecodeWithReasons<SessionResponse>(frame.payload);
         if (response && response->id == RequestId{1}) answer = response->answer;
         return Status::Ok();
       }
@@ -73,7 +73,8 @@ class RestoreTest : public FleetTest {
     connection.Open(ClientAddress(host),
                     {GreetingOf({.role = net::Role::kClient, .cluster = ClusterIdOf(group)})});
     runtime.RunUntil([&] { return connection.is_connected(); }, kPatience);
-    connection.Send(FrameType::kClientRequest, 0, SessionRequest{RequestId{1}, body});
+    connection.Send(FrameType::kClientRequest, detail::kReasonsGroup,
+                    SessionRequest{RequestId{1}, body});
     runtime.RunUntil([&] { return events.answer.has_value(); }, kPatience);
     return events.answer.value_or(Refused{"no answer"});
   }

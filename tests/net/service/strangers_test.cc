@@ -15,7 +15,7 @@
 namespace paxos::service::strangers_test {
 namespace {
 
-// Sends what the test says, and no ties, like a client of release 0.4.
+// Sends what the test says, and no ties.
 class BareClient final : private net::detail::ServerConnectionEvents {
  public:
   BareClient(const std::string& address, const std::string& tls) {
@@ -24,7 +24,8 @@ class BareClient final : private net::detail::ServerConnectionEvents {
     runtime_.Run();
   }
   SessionResult Do(const SessionRequestBody& body) {
-    connection_.Send(FrameType::kClientRequest, 0, SessionRequest{++asked_, body});
+    connection_.Send(FrameType::kClientRequest, detail::kReasonsGroup,
+                     SessionRequest{++asked_, body});
     runtime_.Run();
     return std::get<CommandResult>(answer_).result;
   }
@@ -38,7 +39,8 @@ class BareClient final : private net::detail::ServerConnectionEvents {
     return Status::Ok();
   }
   Status OnFrame(const Frame& frame) override {
-    const SessionResponse response = *Decode<SessionResponse>(frame.payload);
+    const SessionResponse response =
+        *paxos::detail::DecodeWithReasons<SessionResponse>(frame.payload);
     if (response.id == RequestId{}) return Status::Ok();
     EXPECT_EQ(response.id, asked_);
     answer_ = response.answer;

@@ -130,7 +130,7 @@ TEST_F(SupervisorTest, SetsNoServingReplicaAsideAndErasesNone) {
 TEST_F(SupervisorTest, ObeysOnlyAnAdministratorOfTheGroup) {
   has_tls_ = has_host_certificates_ = true;
   Create({"one"}, "a");
-  const detail::HostRequest found{"two", detail::FoundReplica{{Server('a')}}};
+  const detail::HostRequest found{"two", detail::FoundInstance{.servers = {Server('a')}}};
   const std::string narrow = CertifyFor({"x*"}, Holder::kUser, kAdminUser);
   for (const std::string& tls : {CertifyFor({"*"}, Holder::kUser, "ann"),
                                  CertifyFor({"*"}, Holder::kHost, "b"), narrow, std::string()}) {

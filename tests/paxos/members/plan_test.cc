@@ -192,20 +192,6 @@ TEST_F(PlanTest, ARefusalThatCanPassHasAReason) {
   EXPECT_EQ(reason_for(n3), ErrorReason::kEarlierChange);
 }
 
-TEST(ChangeReasonTest, KnowsTheWordsOfReleasedServers) {
-  const auto reason_in = [](const char* text) { return ReasonOf({ChangeState::kRefused, text}); };
-  EXPECT_EQ(reason_in("an earlier change is under way: n1 is leaving"),
-            ErrorReason::kEarlierChange);
-  EXPECT_EQ(reason_in("n2 is down or runs an older version: members can change once all that stay "
-                      "have run this version together"),
-            ErrorReason::kOldServers);
-  for (const char* text :
-       {"no other voter is ready to lead", "n2 does not vote", "n2 is down or behind",
-        "a handover has just failed: see whether the other voters' disks work"})
-    EXPECT_EQ(reason_in(text), ErrorReason::kMembersNotReady) << text;
-  EXPECT_EQ(reason_in("n1 is the last voter"), ErrorReason::kUnspecified);
-}
-
 TEST_F(PlanTest, M1_RefusesOtherChangesWhileAMemberLeaves) {
   Ask(RemoveMember{n3});
   const std::string busy =

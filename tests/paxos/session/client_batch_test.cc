@@ -22,7 +22,7 @@ TEST_F(ClientBatchTest, TheUnansweredPartOfABatchIsRepeatedAfterTheTies) {
   const std::vector first = Batch();
   client.OnReply(now, link, first.at(1).id, "B");
   Disconnect();
-  client.OnConnected(wish.value().link, detail::ServerKind::kChecksTies);
+  client.OnConnectedWithTies(wish.value().link);
   const std::vector second = Batch();
   ASSERT_EQ(second.size(), 2U);
   EXPECT_EQ(second[0].id, detail::kTieRequest);

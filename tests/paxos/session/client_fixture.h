@@ -31,9 +31,7 @@ class SessionClientFixture : public ::testing::Test {
     return options;
   }
   static SessionClient ClientWith(const SessionClientOptions& options) {
-    return SessionClient(options, CalledService{.no_effect = "nothing",
-                                                .payload_bytes_max = 1000,
-                                                .executed_refusal = "done, but"});
+    return SessionClient(options, CalledService{.no_effect = "nothing", .payload_bytes_max = 1000});
   }
 
   // Ends the turn, and takes what the client wants done into the members below.

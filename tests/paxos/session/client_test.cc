@@ -794,7 +794,7 @@ TEST_F(SessionClientTest, X1_ARefusalInPlaceOfTheReplyEndsACallThatWasSentTwice)
   const CallId call = Call();
   Disconnect();
   Connect();
-  Answer(LastId(), Refused{"done, but the reply is too large"});
+  Answer(LastId(), Refused{"the reply is too large", ErrorReason::kReplyTooLarge});
   EXPECT_EQ(FailureOf(call), CallFailure::kRefused);
   EXPECT_EQ(client.pending(), 0U);
 }

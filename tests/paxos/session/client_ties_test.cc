@@ -5,7 +5,6 @@ namespace paxos::client_ties_test {
 namespace {
 
 using detail::kTieRequest;
-using detail::ServerKind;
 using detail::Ties;
 
 class SessionClientTiesTest : public SessionClientFixture {
@@ -14,17 +13,14 @@ class SessionClientTiesTest : public SessionClientFixture {
   static constexpr InstanceId kOurs{70};
   static constexpr InstanceId kTheirs{80};
 
-  void Meet(ServerKind server) {
+  void Meet(InstanceId instance) {
     if (is_connected) Disconnect();
     for (Take(); !wish;) Pass(milliseconds{10});
     link = std::exchange(wish, std::nullopt)->link;
     is_connected = true;
     sent.clear();
-    client.OnConnected(link, server);
+    client.OnConnectedWithTies(link);
     Take();
-  }
-  void Meet(InstanceId instance) {
-    Meet(ServerKind::kChecksTies);
     Answer(kTieRequest, CommandResult{detail::InstanceNotice(instance)});
   }
   Nonce GrantOpen(SessionId session) {
@@ -106,43 +102,6 @@ TEST_F(SessionClientTiesTest, ANewSessionWithTheOldIdReplacesTheTieAndIsNotClose
   EXPECT_EQ(TiesIn(sent.back()), (Ties{{kSession, nonce}}));
   EXPECT_EQ(FailureOf(close), CallFailure::kUnreachable);
   EXPECT_EQ(client.pending(), 0U);
-}
-
-TEST_F(SessionClientTiesTest, U1_GoesOnAtAnOlderServerWhileTheClusterHasNoId) {
-  OpenAt(InstanceId{});
-  Call();
-  Meet(ServerKind::kOlder);
-  ASSERT_EQ(sent.size(), 1U);
-  EXPECT_EQ(Last<SessionCall>().session, kSession);
-}
-
-TEST_F(SessionClientTiesTest, U1_AnOlderServerGetsNothingOfAClusterWithAnId) {
-  OpenAt(kOurs);
-  const CallId call = Call();
-  Meet(ServerKind::kOlder);
-  EXPECT_TRUE(sent.empty() && !is_connected);
-  EXPECT_EQ(state(), SessionState::kSafe);
-  Pass(kTtl);
-  Meet(ServerKind::kOlder);
-  EXPECT_EQ(FailureOf(call), CallFailure::kSessionLost);
-  client.Adopt(kSession, kTtl, std::nullopt);
-  const CallId close = client.Close(now);
-  Take();
-  EXPECT_EQ(FailureOf(close), CallFailure::kUnreachable);
-  EXPECT_TRUE(sent.empty());
-}
-
-TEST_F(SessionClientTiesTest, U1_ALeftoverOlderServerEndsNeitherASessionNorItsClose) {
-  OpenAt(kOurs);
-  Meet(ServerKind::kOlder);
-  Pass(kTtl);
-  Meet(kOurs);
-  Meet(ServerKind::kOlder);
-  EXPECT_EQ(state(), SessionState::kJeopardy);
-  const CallId close = client.Close(now);
-  Meet(ServerKind::kOlder);
-  EXPECT_TRUE(sent.empty());
-  EXPECT_TRUE(client.IsPending(close));
 }
 
 TEST(ClientTiesTest, AnyNumberOfAdoptedSessionsCanBeClosedAtOnce) {
