@@ -59,7 +59,6 @@ include(cmake/hardening.cmake)
 include(cmake/pieces.cmake)
 include(cmake/precompiled.cmake)
 include(cmake/headers.cmake)
-include(cmake/moved_headers.cmake)
 
 # quorate_library(<name> [WITHOUT <room>...] [API <header>...] [FRONT <name>...] LINK <target>...): the library of
 # the current folder. It is made of every .cc and .h there and in its rooms (subfolders), except those named behind
@@ -101,7 +100,6 @@ function(quorate_library folder)
     target_compile_options(quorate_${folder} PRIVATE
       $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:--param=inline-unit-growth=200>)
   endif()
-  quorate_forward_moved_headers(${folder})
   quorate_in_pieces(quorate_${folder})
   if(folder STREQUAL "lockservice")
     quorate_precompile(quorate_${folder} lockservice)

@@ -19,16 +19,12 @@ class io_context;
 
 namespace paxos::net {
 
-class Poller;
-
 class Inbox {
  public:
   // For a loop that sleeps in `io`. Throws if the process is out of file descriptors.
   explicit Inbox(boost::asio::io_context& io);
   // For a loop that is woken in another way. `wake` is called from any thread, once for each sleep.
   explicit Inbox(std::function<void()> wake);
-  // In compat/poller.cc.
-  explicit Inbox(Poller& poller);
   ~Inbox();
   Inbox(const Inbox&) = delete;
   Inbox& operator=(const Inbox&) = delete;

@@ -448,8 +448,6 @@ detail::Tenant* Runtime::tenant() {
   return hosting != nullptr && hosting->shared() != nullptr ? hosting.get() : nullptr;
 }
 
-const RuntimeOptions& Runtime::options() const { return state_->options; }
-
 void Runtime::FlushAtTurnEnd(std::shared_ptr<Flushable> flushable) {
   state_->to_flush.push_back(std::move(flushable));
   state_->WantTurn();

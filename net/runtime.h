@@ -34,7 +34,6 @@ class io_context;
 
 namespace paxos::net {
 
-class Poller;
 namespace detail {
 class Descriptors;
 class Tenant;
@@ -160,9 +159,6 @@ class Runtime {
   // handlers.
   boost::asio::io_context& io();
 
-  // For programs of release 0.2; it is made at the first call (compat/poller.h).
-  Poller& poller();
-
   // For net/.
   detail::Descriptors& descriptors();
   // Null unless it is hosted by a SharedReactor, where it may have errands too.
@@ -176,9 +172,6 @@ class Runtime {
   struct State;
   class Hosting;
 
-  [[nodiscard]] const RuntimeOptions& options() const;
-
-  std::shared_ptr<Poller> poller_;  // outlives the functions that the state drops
   std::unique_ptr<State> state_;
 };
 

@@ -45,7 +45,7 @@ Signals::Signals(detail::Descriptors& loop, std::function<void(int)> handler)
 Signals::~Signals() {
   for (const int signal : signals_) std::signal(signal, SIG_DFL);
   g_write_end = -1;
-  stop_watching_();
+  descriptor_.Forget();
   ::close(read_end_);
   ::close(write_end_);
 }

@@ -10,16 +10,12 @@
 
 namespace paxos::net {
 
-class Poller;
-
 // One at a time in a process.
 class Signals {
  public:
   // `handler` is called from the loop with the number of each signal that came. Throws
   // std::system_error if the process is out of file descriptors.
   Signals(detail::Descriptors& loop, std::function<void(int)> handler);
-  // In compat/poller.cc.
-  Signals(Poller& poller, std::function<void(int)> handler);
   // The signals do again what they do by default.
   ~Signals();
   Signals(const Signals&) = delete;
@@ -33,7 +29,6 @@ class Signals {
   void Read();
 
   detail::Descriptor descriptor_;
-  std::function<void()> stop_watching_ = [this] { descriptor_.Forget(); };
   std::function<void(int)> handler_;
   std::set<int> signals_;
   int read_end_ = -1;

@@ -279,7 +279,4 @@ class TcpTransport final : public Transport,
   std::unique_ptr<Listener> listener_;
 };
 
-// What net/mesh.h called it.
-using Mesh = TcpTransport;
-
 }  // namespace paxos::net

@@ -172,7 +172,7 @@ bool Matches(std::string_view text, const std::regex& pattern) {
 // Programs that include these two headers may name a class of compat/, since releases declared it.
 bool MayIncludeCompat(std::string_view path) {
   return path.starts_with("tests/") || path.find("/compat/") != std::string_view::npos ||
-         path == "paxos/node.h" || path == "net/streams/socket_stream.h";
+         path == "paxos/node.h";
 }
 
 // Within paxos/: core/, the parts, replica/, apply/. docs/internals/decisions.md explains the

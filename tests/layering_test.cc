@@ -69,9 +69,6 @@ TEST(LayeringTest, KeepsTheFoldersOfPaxosInTheirOrder) {
 
 TEST(LayeringTest, KeepsWhatOnlyEarlierReleasesUseOutOfTheProduct) {
   EXPECT_FALSE(Passes("paxos/replica/replica.h", "#include \"paxos/compat/reads.h\""));
-  EXPECT_FALSE(Passes("lockservice/lockd/run.cc", "#include \"net/compat/poller.h\""));
-  EXPECT_TRUE(Passes("net/compat/asio_guest.h", "#include \"net/compat/poller.h\""));
-  EXPECT_TRUE(Passes("tests/net/poller_test.cc", "#include \"net/compat/poller.h\""));
 }
 
 TEST(LayeringTest, RefusesAnIncludeWithUnusualSpacing) {

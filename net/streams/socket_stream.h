@@ -11,7 +11,6 @@
 #include <string>
 #include <string_view>
 
-#include "net/compat/poller.h"  // not used here: release 0.2 declared Poller with a stream
 #include "net/descriptors.h"
 #include "net/runtime.h"
 #include "net/stream.h"

@@ -2,10 +2,7 @@
 cmake_minimum_required(VERSION 4.4)
 project(embed LANGUAGES CXX)
 enable_testing()
-# A program that asks for a release gets any later one.
-foreach(release IN ITEMS 0.1 0.2 0.3 0.4)
-  find_package(quorate ${release} REQUIRED)
-endforeach()
+find_package(quorate 0.6 REQUIRED)  # a program that asks for a release gets any later one
 
 add_subdirectory(${EXAMPLES} examples)
 add_test(NAME service COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/service_test $<TARGET_FILE:store> $<TARGET_FILE:tour>)

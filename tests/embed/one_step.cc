@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "net/service/admin.h"
-#include "net/service/host.h"
+#include "quorate/admin.h"
+#include "quorate/host.h"
 #include "tests/net/service/notebooks.h"
 
 namespace paxos::service {

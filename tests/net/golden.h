@@ -14,8 +14,8 @@
 #include <sstream>
 #include <string>
 
-#include "paxos/archive.h"
-#include "paxos/frame.h"
+#include "paxos/codec/archive.h"
+#include "paxos/codec/frame.h"
 #include "test_paths.h"
 
 namespace golden {

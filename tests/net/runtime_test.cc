@@ -20,7 +20,6 @@
 #include <utility>
 #include <vector>
 
-#include "net/compat/poller.h"
 #include "net/descriptors.h"
 #include "net/inbox.h"
 #include "tests/net/loopback.h"
@@ -270,18 +269,20 @@ TEST(RuntimeTest, ATurnThatServesSeveralSocketsTakesWhatComesMeanwhile) {
   const auto [c_near, c_far] = ConnectedUnixSockets();
   int turn_of_a = 0;
   int turn_of_c = 0;
-  Poller& poller = runtime.poller();
-  poller.WatchOrThrow(a_near, [&, to_c = c_far](const Readiness&) {
+  std::array<detail::Descriptor, 3> watched;
+  watched[0].WatchOrThrow(runtime.descriptors(), a_near, [&, to_c = c_far](detail::Ready) {
     turn_of_a = counter.turns + 1;
     SendBytes(to_c, "c");
   });
-  poller.WatchOrThrow(b_near, [](const Readiness&) {});
-  poller.WatchOrThrow(c_near, [&](const Readiness&) { turn_of_c = counter.turns + 1; });
+  watched[1].WatchOrThrow(runtime.descriptors(), b_near, [](detail::Ready) {});
+  watched[2].WatchOrThrow(runtime.descriptors(), c_near,
+                          [&](detail::Ready) { turn_of_c = counter.turns + 1; });
+  for (detail::Descriptor& each : watched) each.Await(detail::Ready::kToRead);
   SendBytes(a_far, "a");
   SendBytes(b_far, "b");
   EXPECT_TRUE(runtime.RunUntil([&] { return turn_of_c > 0; }, kLong));
   EXPECT_EQ(turn_of_c, turn_of_a);
-  for (const int fd : {a_near, b_near, c_near}) poller.Forget(fd);
+  for (detail::Descriptor& each : watched) each.Forget();
   for (const int fd : {a_near, a_far, b_near, b_far, c_near, c_far}) ::close(fd);
 }
 
@@ -293,28 +294,6 @@ TEST(RuntimeTest, DropsWhatIsPendingWhenDestroyed) {
     runtime.Post([kept = std::move(owned)] { FAIL(); });
   }
   EXPECT_TRUE(watched.expired());
-}
-
-TEST(RuntimeTest, ItsPollerCallsAgainWithoutNewsFromTheKernel) {
-  Runtime runtime;
-  const auto [near, far] = ConnectedUnixSockets();
-  int calls = 0;
-  runtime.poller().WatchOrThrow(near, [&](const Readiness&) {
-    if (++calls < 3) runtime.poller().CallAgain();
-  });
-  runtime.poller().CallToRead(near);
-  EXPECT_TRUE(runtime.RunUntil([&] { return calls == 3; }, kLong));
-  runtime.poller().Forget(near);
-  for (const int fd : {near, far}) ::close(fd);
-}
-
-TEST(InboxTest, WakesAPoller) {
-  Poller poller(1);
-  Inbox inbox(poller);
-  inbox.GoToSleep();
-  inbox.Post([] {});
-  poller.Collect(Poller::Wait::kNot);
-  EXPECT_TRUE(poller.HasMore());
 }
 
 TEST(HostedRuntimeTest, DoesNothingUntilItIsStarted) {
