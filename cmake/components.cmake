@@ -8,6 +8,8 @@
 #   sim          the simulator                          paxos, Boost.Serialization, Boost.JSON, CLI11
 #   realsim      real servers in the simulator          sim, service
 #
+# The program quoratectl comes with the service, and needs Boost.JSON, unless QUORATE_PROGRAMS is OFF.
+#
 # Sets `components`, in the order in which they are built.
 set(components paxos storage net service lockservice sim realsim)
 set(QUORATE_COMPONENTS ${components} CACHE STRING "Libraries to build: ${components}")
@@ -53,11 +55,17 @@ endif()
 if("net" IN_LIST components)
   find_package(OpenSSL 3 REQUIRED)
 endif()
+# quoratectl needs only the service and Boost.JSON, so it also comes without the lock service.
+set(builds_quoratectl ${QUORATE_PROGRAMS})
+if(PROJECT_IS_TOP_LEVEL AND "service" IN_LIST components AND NOT "lockservice" IN_LIST components AND
+   (NOT DEFINED CACHE{QUORATE_PROGRAMS} OR "$CACHE{QUORATE_PROGRAMS}"))
+  set(builds_quoratectl ON)
+endif()
 set(boost_libraries "")
 if("service" IN_LIST components)
   list(APPEND boost_libraries serialization)
 endif()
-if("lockservice" IN_LIST components)
+if("lockservice" IN_LIST components OR builds_quoratectl)
   list(APPEND boost_libraries json)
 endif()
 if("sim" IN_LIST components)
@@ -72,16 +80,4 @@ if(QUORATE_PROGRAMS OR QUORATE_TESTS OR "sim" IN_LIST components)
 endif()
 if(QUORATE_PROGRAMS OR QUORATE_TESTS)
   find_package(spdlog REQUIRED)
-endif()
-
-# quoratectl needs only the service and Boost.JSON, so it also comes without the lock service.
-set(builds_quoratectl ${QUORATE_PROGRAMS})
-if(PROJECT_IS_TOP_LEVEL AND "service" IN_LIST components AND NOT "lockservice" IN_LIST components AND
-   (NOT DEFINED CACHE{QUORATE_PROGRAMS} OR "$CACHE{QUORATE_PROGRAMS}"))
-  find_package(boost_json ${Boost_VERSION} EXACT CONFIG QUIET HINTS ${Boost_DIR}/..)
-  if(TARGET Boost::json)
-    set(builds_quoratectl ON)
-  else()
-    message(STATUS "quoratectl is not built, since Boost.JSON is missing")
-  endif()
 endif()

@@ -25,7 +25,8 @@ int DropLineEnds(int argc, char** argv) {
 }
 
 paxos::Result<std::string> TokenIn(std::string_view text) {
-  std::string token = ToUtf8(text);
+  if (text.contains('\0')) return paxos::Status(paxos::ErrorCode::kInvalidArgument, kNotUtf8);
+  std::string token(WithoutByteOrderMark(text));
   token.erase(token.find_last_not_of(" \t\r\n") + 1);
   if (token.empty() || token.find_first_of("\r\n") != std::string::npos)
     return paxos::Status(paxos::ErrorCode::kInvalidArgument, "must have one line, with the token");

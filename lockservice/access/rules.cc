@@ -125,7 +125,7 @@ class UserReader {
 }  // namespace
 
 paxos::Result<Rules> ParseRules(std::string_view text) {
-  const paxos::Result<boost::json::value> value = ParseJson(ToUtf8(text));
+  const paxos::Result<boost::json::value> value = ParseJson(text);
   if (!value.has_value()) return value.error().Annotate("the file: is not JSON");
   ObjectReader file(*value, "", {"anonymous", "users"});
   const boost::json::value* anonymous = file.Has("anonymous") ? file.Member("anonymous") : nullptr;

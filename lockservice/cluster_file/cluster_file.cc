@@ -172,7 +172,7 @@ Status Validate(const ClusterFile& file) {
 }
 
 paxos::Result<ClusterFile> ParseClusterFile(std::string_view text) {
-  const paxos::Result<json::value> value = ParseJson(ToUtf8(text));
+  const paxos::Result<json::value> value = ParseJson(text);
   if (!value.has_value()) return Invalid("the file", "is not JSON: " + value.error().message());
   ObjectReader reader(*value, "",
                       {"format", "cluster", "alpha", "made", "above", "epoch", "backup", "nodes"});

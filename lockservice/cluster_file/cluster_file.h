@@ -23,8 +23,8 @@
 // Ids stay below 2^53, so that every JSON reader keeps them. A field that is missing, unknown or
 // makes no sense is an error that names it.
 //
-// People edit it: a byte-order mark, UTF-16, comments (/* */ and //) and trailing commas are read
-// alike, and errors name line and column.
+// People edit it: it is UTF-8, may have a byte-order mark, comments (/* */ and //) and trailing
+// commas, and errors name line and column.
 #pragma once
 
 #include <cstdint>

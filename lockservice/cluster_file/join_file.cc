@@ -71,7 +71,7 @@ std::string ToJson(const JoinFile& file) {
 }
 
 paxos::Result<JoinFile> ParseJoinFile(std::string_view text) {
-  const paxos::Result<boost::json::value> value = ParseJson(ToUtf8(text));
+  const paxos::Result<boost::json::value> value = ParseJson(text);
   if (!value.has_value()) return value.error();
   ObjectReader reader(*value, "",
                       {"format", "cluster", "alpha", "founders", "self", "priority", "replaces",

@@ -47,7 +47,7 @@ paxos::Result<std::string> ReadSettingsFile(const std::string& path) {
 }
 
 std::string PlaceOfError(std::string_view text, const Status& error) {
-  const std::string utf8 = ToUtf8(text);
+  const std::string_view utf8 = WithoutByteOrderMark(text);
   const auto places = PlacesOfFields(utf8);
   std::string path = error.message().substr(0, error.message().find(':'));
   while (!path.empty() && !places.contains(path))

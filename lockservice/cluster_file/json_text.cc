@@ -14,21 +14,10 @@ namespace json = boost::json;
 
 namespace {
 
-enum class ByteOrder { kLittleEndian, kBigEndian };
-
-std::string FromUtf16(std::string_view bytes, ByteOrder order) {
-  const std::size_t high = order == ByteOrder::kBigEndian ? 0 : 1;
-  std::u16string units;
-  for (std::size_t i = 0; i + 1 < bytes.size(); i += 2) {
-    const auto byte = [&](std::size_t at) { return static_cast<unsigned char>(bytes[i + at]); };
-    units.push_back(static_cast<char16_t>(byte(high) << 8 | byte(1 - high)));
-  }
-  return boost::locale::conv::utf_to_utf<char>(units);
-}
-
-std::string WithoutMark(std::string text) {
-  constexpr std::string_view kMark = "\xef\xbb\xbf";
-  return text.starts_with(kMark) ? text.substr(kMark.size()) : text;
+// UTF-16 of plain ASCII is valid UTF-8 with zero bytes, which no text has.
+bool IsUtf8Text(std::string_view bytes) {
+  return !bytes.contains('\0') &&
+         boost::locale::conv::utf_to_utf<char>(std::string(bytes)) == bytes;
 }
 
 paxos::Status Wrong(std::string_view text, std::size_t offset, const std::string& why) {
@@ -60,21 +49,18 @@ paxos::Result<json::value> ParseWith(const json::parse_options& options, std::st
 
 }  // namespace
 
-std::string ToUtf8(std::string_view bytes) {
-  using namespace std::string_view_literals;
-  const bool has_unit = bytes.size() >= 2;
-  if (bytes.starts_with("\xff\xfe"sv) || (has_unit && bytes[1] == '\0'))
-    return WithoutMark(FromUtf16(bytes, ByteOrder::kLittleEndian));
-  if (bytes.starts_with("\xfe\xff"sv) || (has_unit && bytes[0] == '\0'))
-    return WithoutMark(FromUtf16(bytes, ByteOrder::kBigEndian));
-  return WithoutMark(std::string(bytes));
+std::string_view WithoutByteOrderMark(std::string_view text) {
+  constexpr std::string_view kMark = "\xef\xbb\xbf";
+  return text.substr(text.starts_with(kMark) ? kMark.size() : 0);
 }
 
-paxos::Result<json::value> ParseJson(std::string_view utf8) {
+paxos::Result<json::value> ParseJson(std::string_view text) {
   json::parse_options options;
   options.allow_comments = true;
   options.allow_trailing_commas = true;
-  return ParseWith(options, utf8);
+  paxos::Result<json::value> value = ParseWith(options, WithoutByteOrderMark(text));
+  if (value.has_value() || IsUtf8Text(text)) return value;
+  return paxos::Status(paxos::ErrorCode::kInvalidArgument, kNotUtf8);
 }
 
 paxos::Result<json::value> detail::ParseStrictJson(std::string_view utf8) {

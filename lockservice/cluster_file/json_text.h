@@ -1,4 +1,4 @@
-// JSON as people and their editors save it: with a byte-order mark, in UTF-16, with comments and
+// JSON as people and their editors save it: UTF-8, perhaps with a byte-order mark, comments and
 // trailing commas. An error says where it is.
 #pragma once
 
@@ -11,12 +11,13 @@
 
 namespace lockservice {
 
-// As UTF-8 without a byte-order mark. What is UTF-16 is told by its mark or, without one, by the
-// zero byte beside its first character.
-std::string ToUtf8(std::string_view bytes);
+inline constexpr const char* kNotUtf8 = "this is not UTF-8 text; save the file as UTF-8";
+
+std::string_view WithoutByteOrderMark(std::string_view text);
 
 // kInvalidArgument: "line 3, column 9: syntax error". So is a key that stands twice in one object.
-paxos::Result<boost::json::value> ParseJson(std::string_view utf8);
+// The message is kNotUtf8 if the text has another encoding.
+paxos::Result<boost::json::value> ParseJson(std::string_view text);
 
 // "line 3, column 9": where the byte at `offset` stands.
 std::string PlaceOf(std::string_view utf8, std::size_t offset);

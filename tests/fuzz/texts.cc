@@ -21,9 +21,7 @@ void RunClusterFile(std::string_view text) {
 Seeds ClusterFiles() {
   const std::string node = R"({"name": "n1", "id": 7, "peer": "a:1", "client": "[::1]:2"})";
   const std::string plain = R"({"format": 1, "cluster": 5, "alpha": 64, "nodes": [)" + node + "]}";
-  std::string utf16 = "\xff\xfe";
-  for (const char c : plain) utf16 += std::string{c, '\0'};
-  return {plain, utf16,
+  return {plain,
           "\xef\xbb\xbf// ours\n{\"format\": 2, /* restored */ \"cluster\": 5, \"alpha\": 1,\r\n"
           "\"epoch\": 3, \"backup\": 4711, \"nodes\": [" +
               node + ",],}"};

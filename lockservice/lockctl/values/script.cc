@@ -59,8 +59,8 @@ paxos::Result<std::string> TakeScriptWord(std::string_view& rest) {
 }
 
 paxos::Result<std::vector<std::string>> SplitScriptLine(std::string_view line) {
-  if (line.find('\0') != std::string_view::npos || line.starts_with("\xff\xfe"))
-    return BadWord("this is UTF-16, or no text at all; save the file as UTF-8");
+  if (line.find('\0') != std::string_view::npos)
+    return BadWord("this is not UTF-8 text; save the file as UTF-8");
   std::vector<std::string> words;
   for (;;) {
     line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));

@@ -13,6 +13,12 @@ TEST(EnvironmentTest, ATokenIsTheSameWithAnyLineEnd) {
     EXPECT_EQ(detail::TokenIn(text).value_or("refused"), "secret") << text;
 }
 
+TEST(EnvironmentTest, ATokenInUtf16IsToldToBeSavedAsUtf8) {
+  const auto token = detail::TokenIn(std::string("\xff\xfes\0\n\0", 6));
+  ASSERT_FALSE(token.has_value());
+  EXPECT_TRUE(token.error().message().ends_with("save the file as UTF-8"));
+}
+
 TEST(EnvironmentTest, ATokenIsOneLineOfAtMost1024Bytes) {
   for (const char* text : {"", "\r\n", "one\ntwo", "one\rtwo"})
     EXPECT_FALSE(detail::TokenIn(text).has_value()) << text;

@@ -43,10 +43,14 @@ TEST(ClusterFileAsSavedTest, AByteOrderMarkIsNoText) {
   ExpectSame("\xef\xbb\xbf" + ToJson(TwoNodes()));
 }
 
-TEST(ClusterFileAsSavedTest, Utf16IsReadWithAndWithoutItsMark) {
+TEST(ClusterFileAsSavedTest, AFileInAnotherEncodingIsToldToBeSavedAsUtf8) {
   const std::string json = ToJson(TwoNodes());
-  for (const std::string mark : {"\xff\xfe", ""}) ExpectSame(mark + Utf16(json, false));
-  for (const std::string mark : {"\xfe\xff", ""}) ExpectSame(mark + Utf16(json, true));
+  for (const std::string& saved : {"\xff\xfe" + Utf16(json, false), Utf16(json, false),
+                                   "\xfe\xff" + Utf16(json, true), With("n1", "m\xfcnchen")}) {
+    const auto file = ParseClusterFile(saved);
+    ASSERT_FALSE(file.has_value());
+    EXPECT_TRUE(file.error().message().ends_with("save the file as UTF-8"));
+  }
 }
 
 TEST(ClusterFileAsSavedTest, CommentsAndTrailingCommasAreForPeople) {
