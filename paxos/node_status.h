@@ -82,9 +82,9 @@ struct BacklogStatus {
   friend bool operator==(const BacklogStatus&, const BacklogStatus&) = default;
 };
 
-// As of the last turn. status_fields.h has all of it as JSON and as text.
+// As of the last turn. StatusToText and StatusToJson (status_fields.h) write all of it. It has no
+// `serialize`, so ToText, ToJson and Encode do not compile for it.
 struct NodeStatus {
-  static constexpr const char* kName = "Status";
   NodeId node{};
   NodeRole role = NodeRole::kStarting;
   std::optional<NodeId> leader{};  // whom this node believes to lead; nobody once it has failed
@@ -94,7 +94,6 @@ struct NodeStatus {
   PersistSeq durable{};            // the newest batch on its disk
   std::uint64_t log_bytes = 0;     // the chosen entries; ReplicaOptions::log_bytes_max bounds them
   std::string failure{};           // why, with kFailed
-  // ToText, ToJson and Encode end here, and keep the form of earlier releases.
   NodeHealth health{};
   ReadLeaseStatus read_lease{};
   DamageStatus damage{};
@@ -136,7 +135,5 @@ void serialize(Archive& ar, PeerStatus& p, unsigned /*version*/) {
 }
 PAXOS_SERIALIZE(NodeHealth, name, peers, log_bytes_max, disk_batches, disk_bytes, disk_wait,
                 replies_differ_at, no_progress);
-PAXOS_SERIALIZE(NodeStatus, node, role, leader, promised, chosen, applied, durable, log_bytes,
-                failure);
 
 }  // namespace paxos

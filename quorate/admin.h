@@ -304,16 +304,17 @@ class AdminClient {
 struct Setup;
 
 namespace detail {
+struct LaunchOptions;
 BackupInfo BackupInfoOf(const SnapshotInfo& snapshot);
 std::uint32_t ChecksumOf(const SnapshotInfo& backup);
 bool EndsInBackupTag(const std::string& cluster);
 std::string WithoutBackupTag(const std::string& cluster);
 // Restore. With an epoch (epoch.h), the name needs no tag, and the backup's sessions are dead.
 struct Origin;
-Status RestoreIn(const Origin& origin, const ServiceOptions& options, const Founding& founding,
+Status RestoreIn(const Origin& origin, const LaunchOptions& options, const Founding& founding,
                  const std::string& path, std::unique_ptr<ServiceMachine> machine);
 // With the addresses of ServiceOptions::moved.
-Result<Setup> WithMoves(const ServiceOptions& options, Setup setup);
+Result<Setup> WithMoves(const LaunchOptions& options, Setup setup);
 }  // namespace detail
 
 }  // namespace paxos::service

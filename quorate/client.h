@@ -47,6 +47,9 @@
 namespace paxos::service {
 
 class Caller;
+namespace detail {
+class NearPort;
+}
 
 // How long one call may take, or kNoTimeLimit. None: ClientOptions::timeout.
 using TimeLimit = std::optional<Duration>;
@@ -206,8 +209,10 @@ class Client {
 
  protected:
   Client();
-  // `cluster`: the one to keep to; 0 leaves that to `options`.
-  Status Open(const ClientOptions& options, ClusterId cluster);
+  // `cluster`: the one to keep to; 0 leaves that to `options`. `near_port`: of a server in this
+  // process, which is reached without a socket; may be null.
+  Status Open(const ClientOptions& options, ClusterId cluster,
+              std::shared_ptr<detail::NearPort> near_port);
   // From any thread but the client's own; more than once does no harm.
   void Close();
   // The same without waiting, from any thread.

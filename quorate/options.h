@@ -24,10 +24,8 @@ class io_context;
 namespace paxos::service {
 
 namespace detail {
-class HostedGroup;
-class NearPort;
 class SharedConnections;
-}  // namespace detail
+}
 
 // For a call that may wait for ever.
 inline constexpr Duration kNoTimeLimit = Duration::max();
@@ -114,9 +112,6 @@ struct ServiceOptions {
   // Host, it lets a slow machine move to the threads for machines.
   bool has_standby_thread = true;
 
-  // Internal: set by a Host.
-  std::shared_ptr<detail::HostedGroup> hosted{};
-
   // This server has ceased to lead, or ends. It is called before each `on_lead` without a fence,
   // and does not wait for a busy state machine. So it may run on another thread, beside the
   // machine: touch only what is safe there, such as an atomic flag or a std::stop_source.
@@ -195,9 +190,8 @@ struct ClientOptions {
   // using what you hold in it. kSafe or kLost follows. After kLost, the next call opens another.
   std::function<void(const StateChange& change)> on_session{};
 
-  // Internal: set by a Service for its own calls.
-  std::shared_ptr<detail::NearPort> near_port{};
-  // Internal: set by a GroupsClient, and by a Host.
+  // In options from GroupsClient::OptionsOf or AdminClient::OptionsOf: the connections of that
+  // object, which the client then uses. Null: it has connections of its own.
   std::shared_ptr<detail::SharedConnections> shared{};
 
   // A larger call or question is refused at once. Raise it to no more than all servers take

@@ -21,8 +21,10 @@ namespace paxos::service {
 
 struct Setup;
 namespace detail {
+struct LaunchOptions;
 class RunningServer;
-}
+struct ServiceLaunch;
+}  // namespace detail
 
 class Service final : public Client {
  public:
@@ -67,8 +69,11 @@ class Service final : public Client {
   Status Wait();
 
  private:
+  friend struct detail::ServiceLaunch;
+
   Service();
-  static Result<std::unique_ptr<Service>> Start(const ServiceOptions& options, const Setup& setup,
+  static Result<std::unique_ptr<Service>> Start(const detail::LaunchOptions& options,
+                                                const Setup& setup,
                                                 std::unique_ptr<ServiceMachine> machine);
   Status BecomeMember(const Setup& setup, const Log& log);
 

@@ -95,6 +95,7 @@ struct Wanted {
   const Genesis* genesis = nullptr;  // null: not said
   GroupId group{};
   const StorageOptions& options;
+  const detail::HostParts& host;
 };
 
 // A joiner's disk is of format 3 and has its genesis from the start. A founder's can look the same,
@@ -172,8 +173,7 @@ Status OpenLog(const Wanted& wanted, LevelDbStorage::Parts* parts) {
   parts->env =
       std::make_unique<DurableEnv>(*parts->files, FileGrowth{wanted.options.log_step_bytes});
   parts->env->KeepFree(*kept);
-  if (wanted.options.table_files != nullptr)
-    parts->env->ReadTablesThrough(*wanted.options.table_files);
+  if (wanted.host.table_files != nullptr) parts->env->ReadTablesThrough(*wanted.host.table_files);
   auto log = LevelDbLog::Open(database, *parts->env, wanted.group, wanted.options);
   if (!log && wanted.options.heals && detail::IsDamage(log.error()) && parts->env->failure().ok()) {
     const Status mended = detail::MendDatabase(
@@ -196,8 +196,7 @@ Status OpenParts(const Wanted& wanted, LevelDbStorage::Parts* parts) {
   if (Status s = OpenIdentity(wanted, parts); !s.ok()) return s;
   if (Status s = CheckVerdict(parts->directory); !s.ok()) return s;
   const bool is_on_journal = parts->identity.journal_share != 0;
-  if (is_on_journal && wanted.options.journal_share == nullptr)
-    return detail::RefusalWithoutJournal();
+  if (is_on_journal && wanted.host.journal_share == nullptr) return detail::RefusalWithoutJournal();
   auto anchor = AnchorFile::Open(*parts->files, AnchorPath(parts->directory));
   if (!anchor) return LostIfNotFound(anchor.error());
   parts->anchor = *std::move(anchor);
@@ -216,7 +215,7 @@ Status OpenParts(const Wanted& wanted, LevelDbStorage::Parts* parts) {
       CheckAgainstAnchor(parts->anchor->newest(), parts->log->summary(), parts->log->seal());
   if (!whole.ok()) return whole;
   if (Status s = NoteInterruption(parts); !s.ok()) return s;
-  return is_on_journal ? detail::ReplayShare(wanted.options, *parts) : Status::Ok();
+  return is_on_journal ? detail::ReplayShare(wanted.options, wanted.host, *parts) : Status::Ok();
 }
 
 Result<std::unique_ptr<LevelDbStorage>> OpenAsWanted(const std::string& directory,
@@ -237,7 +236,8 @@ Result<std::unique_ptr<LevelDbStorage>> OpenAsWanted(const std::string& director
   parts.lock = *std::move(lock);
   if (Status status = OpenParts(wanted, &parts); !status.ok())
     return status.Annotate("data directory " + directory);
-  return std::make_unique<LevelDbStorage>(std::move(parts), wanted.options, std::move(post));
+  return std::make_unique<LevelDbStorage>(std::move(parts), wanted.options, std::move(post),
+                                          wanted.host);
 }
 
 }  // namespace
@@ -245,12 +245,13 @@ Result<std::unique_ptr<LevelDbStorage>> OpenAsWanted(const std::string& director
 Result<std::unique_ptr<LevelDbStorage>> OpenStorage(const std::string& directory, ClusterId cluster,
                                                     NodeId node, const Genesis& genesis,
                                                     GroupId group, const StorageOptions& options,
-                                                    Post post, FileSystem& files) {
+                                                    Post post, FileSystem& files,
+                                                    const detail::HostParts& host) {
   const bool is_founder = genesis.membership.Lists(node);
   if (Status s = is_founder ? genesis.Validate(node) : genesis.ValidateForJoiner(node); !s.ok())
     return s;
-  auto storage =
-      OpenAsWanted(directory, {cluster, node, &genesis, group, options}, std::move(post), files);
+  auto storage = OpenAsWanted(directory, {cluster, node, &genesis, group, options, host},
+                              std::move(post), files);
   if (!storage) return storage;
   if (Status adopted = (*storage)->Adopt(genesis); !adopted.ok()) return adopted;
   return storage;
@@ -259,8 +260,10 @@ Result<std::unique_ptr<LevelDbStorage>> OpenStorage(const std::string& directory
 Result<std::unique_ptr<LevelDbStorage>> OpenStorage(const std::string& directory, ClusterId cluster,
                                                     NodeId node, GroupId group,
                                                     const StorageOptions& options, Post post,
-                                                    FileSystem& files) {
-  return OpenAsWanted(directory, {cluster, node, nullptr, group, options}, std::move(post), files);
+                                                    FileSystem& files,
+                                                    const detail::HostParts& host) {
+  return OpenAsWanted(directory, {cluster, node, nullptr, group, options, host}, std::move(post),
+                      files);
 }
 
 Result<Identity> ReadIdentity(const std::string& directory) {

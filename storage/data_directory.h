@@ -61,12 +61,14 @@ Result<std::unique_ptr<LevelDbStorage>> OpenStorage(const std::string& directory
                                                     NodeId node, const Genesis& genesis,
                                                     GroupId group, const StorageOptions& options,
                                                     Post post,
-                                                    FileSystem& files = FileSystem::Posix());
+                                                    FileSystem& files = FileSystem::Posix(),
+                                                    const detail::HostParts& host = {});
 // The same without members: they are compared when a Node is started on the storage.
 Result<std::unique_ptr<LevelDbStorage>> OpenStorage(const std::string& directory, ClusterId cluster,
                                                     NodeId node, GroupId group,
                                                     const StorageOptions& options, Post post,
-                                                    FileSystem& files = FileSystem::Posix());
+                                                    FileSystem& files = FileSystem::Posix(),
+                                                    const detail::HostParts& host = {});
 
 // Who owns the directory, without opening it.
 Result<Identity> ReadIdentity(const std::string& directory);

@@ -100,7 +100,8 @@ Status detail::CreateMark(FileSystem& files, const std::string& path) {
   return synced.ok() ? files.SyncDirectory(DirectoryOf(path)) : synced;
 }
 
-LevelDbStorage::LevelDbStorage(Parts parts, const StorageOptions& options, Post post)
+LevelDbStorage::LevelDbStorage(Parts parts, const StorageOptions& options, Post post,
+                               const detail::HostParts& host)
     : parts_(std::move(parts)),
       options_(options),
       space_(*parts_.files, parts_.directory, options),
@@ -116,11 +117,11 @@ LevelDbStorage::LevelDbStorage(Parts parts, const StorageOptions& options, Post 
                  events.OnSnapshotDamaged(snapshot, why);
                });
              }),
-      worker_(options.background_pool, "q-background"),
+      worker_(host.background_pool, "q-background"),
       persister_({.commit = [this](const auto& group) { return Commit(group); },
                   .tidy = [this] { return Tidy(); },
                   .fail = [this](Status why) { announcer_.Failed(std::move(why)); }},
-                 options.anchor_interval, options.log_pool) {
+                 options.anchor_interval, host.log_pool) {
   recovered_->read_lease = read_lease_;
   parts_.env->HideFailedLogSyncs();
   worker_.Do([this, snapshot = recovered_->snapshot] {

@@ -70,7 +70,8 @@ class LevelDbStorage final : public Storage {
     Status RememberInAnchor() const;
   };
 
-  LevelDbStorage(Parts parts, const StorageOptions& options, Post post);
+  LevelDbStorage(Parts parts, const StorageOptions& options, Post post,
+                 const detail::HostParts& host);
   ~LevelDbStorage() override;
 
   // Who hears what became of batches, on the owner's thread. Before the first Write; `events` must

@@ -9,12 +9,6 @@
 
 namespace paxos::storage {
 
-namespace detail {
-struct JournalShare;
-class TableFiles;
-class ThreadPool;
-}  // namespace detail
-
 // The log has been checked up to slot `at`, and its chosen slots end with `of`.
 using CheckProgress = std::function<void(Slot at, Slot of)>;
 
@@ -50,19 +44,30 @@ struct StorageOptions {
   // With `heals`, all that is stored is read again in the background, at 4 MiB a second, with this
   // pause before each pass. 0: never.
   std::chrono::milliseconds check_interval = std::chrono::minutes{10};
+};
 
-  // Internal. A service::Host gives these to all its groups: for writes to the log, and for
-  // snapshots and checks. Null: the storage has a thread of its own for that.
-  detail::ThreadPool* log_pool = nullptr;
-  detail::ThreadPool* background_pool = nullptr;
-  // Internal. The descriptors of tables, which they share too. Null: it has its own.
-  detail::TableFiles* table_files = nullptr;
-  // Internal. A directory that names a share of a journal opens only with that share, and replays
-  // it. It is not used afterwards.
-  const detail::JournalShare* journal_share = nullptr;
-  // Internal. Even with `heals`, a share that lacks a batch is refused. A salvage has no peers, and
-  // wants the votes before the gap, which a replay past the gap gives up.
+namespace detail {
+
+struct JournalShare;
+class TableFiles;
+class ThreadPool;
+
+// What a service::Host gives to the storages of its groups.
+struct HostParts {
+  // For writes to the log, and for snapshots and checks. Null: the storage has a thread of its own
+  // for that.
+  ThreadPool* log_pool = nullptr;
+  ThreadPool* background_pool = nullptr;
+  // The descriptors of tables. Null: the storage has its own.
+  TableFiles* table_files = nullptr;
+  // A directory that names a share of a journal opens only with that share, and replays it. It is
+  // not used afterwards.
+  const JournalShare* journal_share = nullptr;
+  // Even with StorageOptions::heals, a share that lacks a batch is refused. A salvage has no peers,
+  // and wants the votes before the gap, which a replay past the gap gives up.
   bool refuses_journal_gaps = false;
 };
+
+}  // namespace detail
 
 }  // namespace paxos::storage

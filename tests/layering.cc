@@ -169,7 +169,7 @@ bool Matches(std::string_view text, const std::regex& pattern) {
   return std::regex_match(text.begin(), text.end(), pattern);
 }
 
-// Programs that include these two headers may name a class of compat/, since releases declared it.
+// Programs that include paxos/node.h may name a class of compat/, since releases declared it.
 bool MayIncludeCompat(std::string_view path) {
   return path.starts_with("tests/") || path.find("/compat/") != std::string_view::npos ||
          path == "paxos/node.h";

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "lockservice/client/wire_io.h"
+#include "net/clients/leader_connection.h"
 
 namespace lockservice {
 
@@ -54,14 +55,17 @@ ClientLoop::ClientLoop(paxos::net::Runtime& runtime, const ClientOptions& option
       client_(WithTimeForNames(options)),
       options_(options),
       identity_(std::move(identity)),
-      connection_(runtime, client_.session_client(),
-                  {std::bind_front(&ClientLoop::ProtocolAt, this),
-                   std::bind_front(ShowToken, std::cref(identity_))},
-                  *this) {
+      connection_(new paxos::net::detail::LeaderConnection(
+          runtime, client_.session_client(),
+          {std::bind_front(&ClientLoop::ProtocolAt, this),
+           std::bind_front(ShowToken, std::cref(identity_))},
+          *this)) {
   runtime_.AddTurnHandler(*this);
 }
 
 ClientLoop::~ClientLoop() { runtime_.RemoveTurnHandler(*this); }
+
+bool ClientLoop::is_connected() const { return near_port_ || connection_->is_connected(); }
 
 Instant ClientLoop::OnTurn(Instant now) {
   if (std::exchange(has_noted_results_, false)) client_.OnTime(Now());
@@ -70,7 +74,7 @@ Instant ClientLoop::OnTurn(Instant now) {
   if (std::exchange(refusal_, std::nullopt)) client_.OnDisconnected(now, link_.link);
   events_.OnTurnEnd();
   CarryOutAll();  // of calls that were made just now
-  const Instant watch = connection_.EndTurn(now);
+  const Instant watch = connection_->EndTurn(now);
   return std::exchange(has_sent_near_, false) ? now : std::min(watch, client_.next_wakeup());
 }
 
@@ -86,11 +90,11 @@ void ClientLoop::CarryOutAll() {
 
 void ClientLoop::CarryOut(ClientOutput output) {
   if (output.disconnect == link_.link) {
-    connection_.Close();
+    connection_->Close();
     near_port_.reset();
   }
   if (output.connect) StartDial(*output.connect);
-  if (connection_.is_connected()) {
+  if (connection_->is_connected()) {
     Send(gate_.Admit(std::move(output.send)));
   } else if (refusal_) {
     for (const Request& request : output.send)
@@ -103,9 +107,9 @@ void ClientLoop::CarryOut(ClientOutput output) {
 void ClientLoop::Send(const std::vector<Request>& requests) {
   for (const Request& request : requests) {
     if (std::holds_alternative<CallRequest>(request.body) && std::exchange(may_introduce_, false))
-      connection_.Send(FrameType::kClientRequest, kClientLevel,
-                       Request{{}, ThisProcess(identity_)});
-    connection_.Send(FrameType::kClientRequest, kClientLevel, request);
+      connection_->Send(FrameType::kClientRequest, kClientLevel,
+                        Request{{}, ThisProcess(identity_)});
+    connection_->Send(FrameType::kClientRequest, kClientLevel, request);
   }
   if (wants_members_ && may_ask_for_members_) AskForMembers(requests);
 }
@@ -118,8 +122,8 @@ void ClientLoop::AskForMembers(const std::vector<Request>& sent) {
   };
   if (std::ranges::all_of(sent, is_status)) return;
   may_ask_for_members_ = false;
-  connection_.Send(FrameType::kClientRequest, kClientLevel,
-                   Request{kStandingRequest, MembersRequest{}});
+  connection_->Send(FrameType::kClientRequest, kClientLevel,
+                    Request{kStandingRequest, MembersRequest{}});
 }
 
 // A follower's log may be behind what the client has heard elsewhere. The server that answers is
@@ -152,11 +156,11 @@ void ClientLoop::StartDial(const Connect& connect) {
   link_ = connect;
   near_port_ = near_server_ != nullptr ? near_server_->Connect(connect.endpoint, *this) : nullptr;
   if (near_port_) {
-    connection_.Close();
+    connection_->Close();
     was_connected_ = true;
     return client_.OnConnectedWithTies(Now(), link_.link);
   }
-  connection_.Open(connect);
+  connection_->Open(connect);
 }
 
 paxos::net::detail::ClientProtocol ClientLoop::ProtocolAt(const std::string& endpoint) const {

@@ -18,9 +18,12 @@
 #include "lockservice/client/identity_io.h"
 #include "lockservice/client/level_gate.h"
 #include "lockservice/client/near_server.h"
-#include "net/clients/leader_connection.h"
 #include "net/runtime.h"
 #include "net/server_connection.h"
+
+namespace paxos::net::detail {
+class LeaderConnection;
+}
 
 namespace lockservice {
 
@@ -51,7 +54,7 @@ class ClientLoop final : private paxos::net::TurnHandler,
   // For lockd's doors: this server is reached without a socket. It must outlive the loop.
   void SetNearServer(detail::NearServer& server) { near_server_ = &server; }
   // A server has taken the connection; it need not lead.
-  [[nodiscard]] bool is_connected() const { return near_port_ || connection_.is_connected(); }
+  [[nodiscard]] bool is_connected() const;
   // Why the last attempt to reach a server failed, for error messages; "" if none did.
   [[nodiscard]] const std::string& last_trouble() const { return last_trouble_; }
   // The same for programs; ok if no attempt failed.
@@ -85,7 +88,7 @@ class ClientLoop final : private paxos::net::TurnHandler,
   const ClientOptions options_;
   ClientIdentity identity_;
   Connect link_{};  // the newest attempt
-  paxos::net::detail::LeaderConnection connection_;
+  const std::unique_ptr<paxos::net::detail::LeaderConnection> connection_;
   LevelGate gate_;  // of that connection
   detail::NearServer* near_server_ = nullptr;
   std::unique_ptr<detail::NearServer::Port> near_port_;  // in place of that connection

@@ -21,7 +21,7 @@
 #include <utility>
 #include <vector>
 
-#include "lockservice/guard/marks.h"
+#include "lockservice/objects/mode.h"
 #include "lockservice/objects/operation.h"
 #include "paxos/time.h"
 #include "quorate/result.h"

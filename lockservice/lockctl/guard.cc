@@ -4,6 +4,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "lockservice/guard/marks.h"
 #include "lockservice/lockctl/keeper/execute.h"
 #include "lockservice/lockctl/lockctl.h"
 #include "lockservice/lockctl/signals.h"

@@ -170,10 +170,10 @@ Result<BackupInfo> CheckBackup(const std::string& path, std::unique_ptr<ServiceM
 
 Status Restore(const ServiceOptions& options, const Founding& founding, const std::string& path,
                std::unique_ptr<ServiceMachine> machine) {
-  return detail::RestoreIn({}, options, founding, path, std::move(machine));
+  return detail::RestoreIn({}, detail::LaunchOptions(options), founding, path, std::move(machine));
 }
 
-Status detail::RestoreIn(const Origin& origin, const ServiceOptions& options,
+Status detail::RestoreIn(const Origin& origin, const LaunchOptions& options,
                          const Founding& founding, const std::string& path,
                          std::unique_ptr<ServiceMachine> machine) {
   auto backup = storage::detail::OpenBackupFile(path);

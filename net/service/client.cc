@@ -18,8 +18,10 @@ class Client::Running : public std::enable_shared_from_this<Running> {
  public:
   enum class Use : std::uint8_t { kCall, kRead };
 
-  Status Open(const ClientOptions& options, ClusterId cluster) {
-    auto caller = Caller::Make(loop_.emplace(options.io).runtime(), options, cluster);
+  Status Open(const ClientOptions& options, ClusterId cluster,
+              std::shared_ptr<detail::NearPort> near_port) {
+    auto caller =
+        Caller::Make(loop_.emplace(options.io).runtime(), options, cluster, std::move(near_port));
     if (!caller) return caller.error();
     log_ = options.log;
     timeout_ = options.timeout;
@@ -205,7 +207,7 @@ class Client::Running : public std::enable_shared_from_this<Running> {
 
 Result<std::unique_ptr<Client>> Client::Make(const ClientOptions& options) try {
   std::unique_ptr<Client> client(new Client);
-  if (Status opened = client->Open(options, ClusterId{}); !opened.ok()) return opened;
+  if (Status opened = client->Open(options, ClusterId{}, nullptr); !opened.ok()) return opened;
   return client;
 } catch (const std::system_error& error) {
   return detail::StatusOfShortage("start the client", error);
@@ -215,8 +217,9 @@ Client::Client() : running_(std::make_shared<Running>()) {}
 
 Client::~Client() { Close(); }
 
-Status Client::Open(const ClientOptions& options, ClusterId cluster) {
-  return running_->Open(options, cluster);
+Status Client::Open(const ClientOptions& options, ClusterId cluster,
+                    std::shared_ptr<detail::NearPort> near_port) {
+  return running_->Open(options, cluster, std::move(near_port));
 }
 
 void Client::Close() { running_->Close(); }

@@ -18,6 +18,7 @@
 #include "net/service/host/spread.h"
 #include "net/service/names.h"
 #include "net/service/server/protection.h"
+#include "net/service/server/service_launch.h"
 #include "net/service/shortage.h"
 #include "paxos/health.h"
 #include "storage/files/table_files.h"
@@ -129,7 +130,7 @@ class Host::Running {
                                 "Host::ServiceOf and AdminClient::Move"})
           .WithoutEffect();
     }
-    const Result<ServiceOptions> taken =
+    const Result<detail::LaunchOptions> taken =
         launcher_.Take(group, options, detail::Launcher::Use::kServer);
     if (!taken) return AboutGroup(group, taken.error());
     groups_->Expect(group);
@@ -298,7 +299,8 @@ Status Host::Init(const std::string& group, const std::vector<std::string>& serv
   if (detail::Supervisor* supervisor = running_->supervisor())
     return AboutGroup(group, supervisor->Run(group, [&](auto& one) { return one.Init(servers); }));
   const detail::Launcher& launcher = running_->launcher();
-  const Result<ServiceOptions> taken = launcher.Take(group, options, detail::Launcher::Use::kFiles);
+  const Result<detail::LaunchOptions> taken =
+      launcher.Take(group, options, detail::Launcher::Use::kFiles);
   const Status made = taken ? launcher.Init(*taken, servers) : taken.error();
   if (made.ok()) launcher.Note(group, VerdictOfEnd({}));
   return AboutGroup(group, made);
@@ -307,11 +309,12 @@ Status Host::Init(const std::string& group, const std::vector<std::string>& serv
 Result<std::unique_ptr<Service>> Host::Start(const std::string& group,
                                              std::unique_ptr<ServiceMachine> machine,
                                              const ServiceOptions& options) {
-  return running_->Launch(group, options, [&](const ServiceOptions& taken) {
+  return running_->Launch(group, options, [&](const detail::LaunchOptions& taken) {
     // [N2] A Join is no such start: peers would wait for a disk that is gone.
     net::detail::SharedPort& port = running_->launcher().host().network.peer_port();
     port.BeginStart(ClusterIdOf(group));
-    Result<std::unique_ptr<Service>> service = Service::Start(taken, std::move(machine));
+    Result<std::unique_ptr<Service>> service =
+        detail::ServiceLaunch::Start(taken, std::move(machine));
     port.EndStart(ClusterIdOf(group));
     return service;
   });
@@ -320,9 +323,9 @@ Result<std::unique_ptr<Service>> Host::Start(const std::string& group,
 Result<std::unique_ptr<Service>> Host::Join(const std::string& group, Joining joining,
                                             std::unique_ptr<ServiceMachine> machine,
                                             const ServiceOptions& options) {
-  return running_->Launch(group, options, [&](const ServiceOptions& taken) {
-    return Service::Join(taken, running_->launcher().Complete(taken, std::move(joining)),
-                         std::move(machine));
+  return running_->Launch(group, options, [&](const detail::LaunchOptions& taken) {
+    return detail::ServiceLaunch::Join(
+        taken, running_->launcher().Complete(taken, std::move(joining)), std::move(machine));
   });
 }
 

@@ -49,11 +49,16 @@ struct StatusInquiry {
   friend PAXOS_SERIALIZE(StatusInquiry);
 };
 
+// Only these fields of the status travel. A VerdictReport has all of them.
 struct StatusReport {
   NodeStatus status{};
   template <class Archive>
   friend void serialize(Archive& ar, StatusReport& r, unsigned /*version*/) {
-    ar& Named("status", r.status) & Named("health", r.status.health);
+    NodeStatus& s = r.status;
+    ar& Named("node", s.node) & Named("role", s.role) & Named("leader", s.leader) &
+        Named("promised", s.promised) & Named("chosen", s.chosen) & Named("applied", s.applied) &
+        Named("durable", s.durable) & Named("log_bytes", s.log_bytes) &
+        Named("failure", s.failure) & Named("health", s.health);
   }
 };
 

@@ -8,6 +8,7 @@
 
 #include "net/service/server/admission.h"
 #include "net/service/server/running_server.h"
+#include "net/service/server/service_launch.h"
 #include "net/service/server/tuning.h"
 #include "net/service/shortage.h"
 #include "net/tls/early_certificate.h"
@@ -18,12 +19,12 @@ namespace {
 
 constexpr Duration kBetweenLooksAtJoiner = std::chrono::milliseconds{100};
 
-ServiceOptions WithLog(ServiceOptions options) {
+detail::LaunchOptions WithLog(detail::LaunchOptions options) {
   if (!options.log) options.log = [](Severity /*severity*/, const std::string& /*line*/) {};
   return options;
 }
 
-void AwaitCertificateOf(const ServiceOptions& options) {
+void AwaitCertificateOf(const detail::LaunchOptions& options) {
   if (options.hosted) return;
   net::AwaitCertificate(options.tls, [log = WithLog(options).log](const std::string& line) {
     log(Severity::kWarning, line);
@@ -47,30 +48,44 @@ Status CheckRunsElsewhere(const ServiceOptions& options) {
 }  // namespace
 
 Status Service::Init(const ServiceOptions& options, const Founding& founding) {
-  if (Status given = detail::CheckGiven(options); !given.ok()) return given;
-  AwaitCertificateOf(options);
-  return Found(options, founding);
+  return detail::ServiceLaunch::Init(detail::LaunchOptions(options), founding);
 }
 
 Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options,
                                                 std::unique_ptr<ServiceMachine> machine) {
-  if (Status given = detail::CheckGiven(options); !given.ok()) return given.WithoutEffect();
-  Result<Setup> setup = ReadSetup(options.directory);
-  if (setup && machine != nullptr) {
-    ServiceOptions reading = options;
-    reading.machine_level = detail::LevelOf(options, *machine);
-    setup = detail::WithMoves(reading, *setup);
-  }
-  if (!setup) return setup.error().WithoutEffect();
-  AwaitCertificateOf(options);
-  auto service = Start(WithLog(options), *setup, std::move(machine));
-  if (!service) return service.error().WithoutEffect();
-  return service;
+  return detail::ServiceLaunch::Start(detail::LaunchOptions(options), std::move(machine));
 }
 
 Result<std::unique_ptr<Service>> Service::Join(const ServiceOptions& options,
                                                const Joining& joining,
                                                std::unique_ptr<ServiceMachine> machine) {
+  return detail::ServiceLaunch::Join(detail::LaunchOptions(options), joining, std::move(machine));
+}
+
+Status detail::ServiceLaunch::Init(const LaunchOptions& options, const Founding& founding) {
+  if (Status given = detail::CheckGiven(options); !given.ok()) return given;
+  AwaitCertificateOf(options);
+  return Found(options, founding);
+}
+
+Result<std::unique_ptr<Service>> detail::ServiceLaunch::Start(
+    const LaunchOptions& options, std::unique_ptr<ServiceMachine> machine) {
+  if (Status given = detail::CheckGiven(options); !given.ok()) return given.WithoutEffect();
+  Result<Setup> setup = ReadSetup(options.directory);
+  if (setup && machine != nullptr) {
+    LaunchOptions reading = options;
+    reading.machine_level = detail::LevelOf(options, *machine);
+    setup = detail::WithMoves(reading, *setup);
+  }
+  if (!setup) return setup.error().WithoutEffect();
+  AwaitCertificateOf(options);
+  auto service = Service::Start(WithLog(options), *setup, std::move(machine));
+  if (!service) return service.error().WithoutEffect();
+  return service;
+}
+
+Result<std::unique_ptr<Service>> detail::ServiceLaunch::Join(
+    const LaunchOptions& options, const Joining& joining, std::unique_ptr<ServiceMachine> machine) {
   if (Status given = detail::CheckGiven(options); !given.ok()) return given;
   if (Status runs = CheckRunsElsewhere(options); !runs.ok()) return runs;
   AwaitCertificateOf(options);
@@ -79,11 +94,11 @@ Result<std::unique_ptr<Service>> Service::Join(const ServiceOptions& options,
                                   : PrepareToJoin(options, joining);
   if (!setup) return setup.error();
   const auto is_given_up = std::make_shared<std::atomic<bool>>(false);
-  ServiceOptions joiner = WithLog(options);
+  LaunchOptions joiner = WithLog(options);
   joiner.on_end = [is_given_up, tell = options.on_end](const Status& why) {
     if (tell && !*is_given_up) tell(why);
   };
-  auto service = Start(joiner, *setup, std::move(machine));
+  auto service = Service::Start(joiner, *setup, std::move(machine));
   if (!service) return service;
   if (Status added = (*service)->BecomeMember(*setup, joiner.log); !added.ok()) {
     *is_given_up = true;
@@ -92,7 +107,8 @@ Result<std::unique_ptr<Service>> Service::Join(const ServiceOptions& options,
   return service;
 }
 
-Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options, const Setup& setup,
+Result<std::unique_ptr<Service>> Service::Start(const detail::LaunchOptions& options,
+                                                const Setup& setup,
                                                 std::unique_ptr<ServiceMachine> machine) try {
   if (machine == nullptr) return Status(ErrorCode::kInvalidArgument, "the state machine is null");
   std::unique_ptr<Service> service(new Service);
@@ -109,8 +125,9 @@ Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options, c
   own.io = options.io;
   own.on_session = options.on_session;
   own.call_bytes_max = detail::CallBytesMax(options, setup.alpha);
-  own.near_port = service->server_->near_port();
-  if (Status opened = service->Open(own, setup.cluster); !opened.ok()) return opened;
+  if (Status opened = service->Open(own, setup.cluster, service->server_->near_port());
+      !opened.ok())
+    return opened;
   service->server_->Start(
       [self = service.get(), io = options.io, tell = options.on_end](const Status& why) {
         if (io != nullptr) self->BeginToClose();

@@ -3,12 +3,20 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/client_budget.h"
+#include "net/clock_watch.h"
+#include "net/service/admin/certificate_watch.h"
+#include "net/service/admin/fork_note.h"
 #include "net/service/admin/forked_state.h"
+#include "net/service/admin/hang_watch.h"
+#include "net/service/admin/replay_progress.h"
+#include "net/service/admin/report.h"
 #include "net/streams/listening_socket.h"
 #include "paxos/core/promise_size.h"
 #include "paxos/health.h"
 #include "storage/data_directory.h"
 #include "storage/journal/replay.h"
+#include "storage/witness.h"
 
 namespace paxos::service {
 namespace {
@@ -71,33 +79,40 @@ void WarnOfLargePromises(const ReplicaOptions& replica, const ShellOptions& shel
 }  // namespace
 
 Result<std::unique_ptr<storage::LevelDbStorage>> Shell::OpenDisk(net::Runtime& runtime,
-                                                                 const ShellOptions& options) {
+                                                                 const ShellOptions& options,
+                                                                 const detail::ShellParts& parts) {
   options.log(Severity::kInfo, "checking the log in " + options.directory);
   const storage::CheckProgress progress = ProgressOf("checked", options.log);
   storage::StorageOptions disk = options.storage;
   disk.check_progress = &progress;
   disk.heals = true;
-  return storage::OpenStorage(options.directory, options.transport.cluster, options.transport.self,
-                              options.genesis, options.transport.group, disk,
-                              [&runtime](auto done) { runtime.Post(std::move(done)); });
+  return storage::OpenStorage(
+      options.directory, options.transport.cluster, options.transport.self, options.genesis,
+      options.transport.group, disk, [&runtime](auto done) { runtime.Post(std::move(done)); },
+      storage::FileSystem::Posix(), parts.disk);
 }
 
-Shell::Shell(net::Runtime& runtime, ShellOptions options, storage::LevelDbStorage& disk)
+Shell::Shell(net::Runtime& runtime, ShellOptions options, storage::LevelDbStorage& disk,
+             const detail::ShellParts& parts)
     : runtime_(runtime),
       options_(std::move(options)),
+      replay_(parts.replay),
       disk_(disk),
-      witness_(options_.directory, LinesOf(Severity::kWarning, options_.log), options_.file_writer),
-      transport_(runtime, TransportOf(options_, witness_.seen())),
-      fork_note_(options_.directory, options_.file_writer),
-      clock_warnings_(runtime, LinesOf(Severity::kWarning, options_.log)),
+      witness_(std::make_unique<storage::Witness>(
+          options_.directory, LinesOf(Severity::kWarning, options_.log), parts.file_writer)),
+      transport_(runtime, TransportOf(options_, witness_->seen())),
+      fork_note_(std::make_unique<detail::ForkNote>(options_.directory, parts.file_writer)),
+      clock_warnings_(
+          std::make_unique<net::ClockWarnings>(runtime, LinesOf(Severity::kWarning, options_.log))),
       departure_(runtime),
-      hangs_("the loop", options_.log, options_.watchers) {
+      hangs_(std::make_unique<detail::HangWatch>("the loop", options_.log, parts.watchers)) {
   PAXOS_CHECK("SHELL", options_.log && options_.on_end);
-  if (options_.transport.shared_port == nullptr) share_.emplace();
-  witness_.WriteThrough(disk.journaled_files());
+  if (options_.transport.shared_port == nullptr)
+    share_ = std::make_unique<net::detail::ServersShare>();
+  witness_->WriteThrough(disk.journaled_files());
   if (options_.tls == nullptr || options_.tls->is_of_host()) return;  // a host watches its own
-  certificates_.emplace(runtime, options_.tls, options_.tls_folder, options_.log,
-                        options_.on_tls_reload);
+  certificates_ = std::make_unique<detail::CertificateWatch>(
+      runtime, options_.tls, options_.tls_folder, options_.log, options_.on_tls_reload);
 }
 
 Shell::~Shell() {
@@ -106,14 +121,15 @@ Shell::~Shell() {
 
 Status Shell::Start(SessionServer& sessions, net::NodeLoop& loop) {
   PAXOS_CHECK("SHELL", sessions_ == nullptr);
-  if (!witness_.failure().ok()) return witness_.failure();
+  if (!witness_->failure().ok()) return witness_->failure();
   sessions_ = &sessions;
   loop_ = &loop;
   runtime_.AddTurnHandler(*this);
   FollowLoop();
   meters_.emplace(runtime_, sessions.node(), disk_, options_.directory);
-  report_.emplace(runtime_, sessions, OneLineEach(options_.log), options_.log_limit_name,
-                  [this] { return NotedStatus(); });
+  report_ = std::make_unique<detail::OperatorReport>(runtime_, sessions, OneLineEach(options_.log),
+                                                     options_.log_limit_name,
+                                                     [this] { return NotedStatus(); });
   if (options_.forks_for_snapshots) {
     const detail::ForkOptions forking{.is_first_to_go = !detail::IsKilledAsAGroup(),
                                       .prepare_copy = options_.prepare_fork};
@@ -128,9 +144,9 @@ Status Shell::Start(SessionServer& sessions, net::NodeLoop& loop) {
   const auto log_progress = ProgressOf("replayed", options_.log);
   Status replayed = sessions.Start(net::Now(), [&](Slot at, Slot of) {
     log_progress(at, of);
-    if (options_.replay != nullptr) options_.replay->Note(at, of);
+    if (replay_ != nullptr) replay_->Note(at, of);
   });
-  if (options_.replay != nullptr) options_.replay->End();
+  if (replay_ != nullptr) replay_->End();
   // The node must know what was witnessed before a founder can ask whether it has run before.
   if (replayed.ok()) FollowWitness(net::Now());
   if (replayed.ok()) WarnOfLargePromises(sessions.node().replica().options(), options_);
@@ -141,7 +157,7 @@ Status Shell::Start(SessionServer& sessions, net::NodeLoop& loop) {
 // [H1] Its old state may not list the members that have joined since, but it has witnessed them.
 Status Shell::CheckCanHeal() const {
   const Node& node = sessions_->node();
-  const bool has_peers = !node.status().health.peers.empty() || !witness_.seen().durable.empty();
+  const bool has_peers = !node.status().health.peers.empty() || !witness_->seen().durable.empty();
   if (has_peers || !node.damage().is_fetched) return Status::Ok();
   return {ErrorCode::kDamaged, "data directory " + options_.directory + ": " + node.damage().last +
                                    ". No other server has a copy: restore a backup"};
@@ -191,22 +207,22 @@ void Shell::End(Ending ending, const Status& why) {
 
 NodeStatus Shell::NotedStatus() {
   NodeStatus current = status();
-  fork_note_.Follow(current);
+  fork_note_->Follow(current);
   return current;
 }
 
 Instant Shell::OnTurn(Instant now) {
-  hangs_.Begin(kNextTurn);
+  hangs_->Begin(kNextTurn);
   FollowWitness(now);
   const Node& node = sessions_->node();
   if (const Status can = node.failed() ? Status::Ok() : CheckCanRecover(); !can.ok())
     End(Ending::kFailed, can);
   if (!node.failed() && node.replica().IsCutOffByFork() && now >= next_look_for_fork_) {
     next_look_for_fork_ = now + kBetweenLooksForFork;
-    fork_note_.Follow(status());
+    fork_note_->Follow(status());
   }
   if (HandOverIfUnableToAccept(now)) return now;
-  const Instant latest = std::min(now + kBetweenTurnsMax, witness_.NextWrite(now));
+  const Instant latest = std::min(now + kBetweenTurnsMax, witness_->NextWrite(now));
   // Checks of the state's age have no timer, and slow heartbeats may be too few for them.
   const Duration check = options_.age_check_interval.value_or(kBetweenTurnsMax);
   if (node.failed() || check >= paxos::detail::kRestMax) return latest;
@@ -231,7 +247,7 @@ bool Shell::HandOverIfUnableToAccept(Instant now) {
 void Shell::FollowWitness(Instant now) {
   Node& node = sessions_->node();
   if (!node.failed() && !node.replica().is_removed())
-    witness_.Follow(node, transport_.witnessed_serials(), now);
+    witness_->Follow(node, transport_.witnessed_serials(), now);
 }
 
 void Shell::OnRestored(const SnapshotInfo& snapshot) {
@@ -247,6 +263,12 @@ void Shell::OnSnapshotLost(const Status& why) {
   options_.log(Severity::kWarning,
                "no snapshot, and so the log grows until the next try: " + why.ToString());
 }
+
+void Shell::LogSlowTurns() { report_->LogSlowTurns(); }
+
+void Shell::OnStopped() { hangs_->End(); }
+
+std::string Shell::NameOf(NodeId node) const { return report_->NameOf(node); }
 
 void Shell::ReloadCertificates() {
   if (certificates_) certificates_->Reload();
@@ -301,7 +323,7 @@ NodeStatus Shell::status() const {
   status.applied_index = sessions_->applied();
   if (amend_status_) amend_status_(status);
   paxos::detail::AddAge(status, sessions_->AgeAt(now), options_.age_check_interval);
-  if (!fork_note_.empty()) paxos::detail::AddNotedFork(status);
+  if (!fork_note_->empty()) paxos::detail::AddNotedFork(status);
   for (const auto& [peer, why] : transport_.TooOldPeers())
     paxos::detail::AddTooOldPeer(status, peer, why);
   if (options_.tls != nullptr) detail::AddCertificate(status, *options_.tls);

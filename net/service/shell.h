@@ -24,21 +24,34 @@
 #include <optional>
 #include <string>
 
-#include "net/client_budget.h"
-#include "net/clock_watch.h"
 #include "net/node_loop.h"
-#include "net/service/admin/certificate_watch.h"
-#include "net/service/admin/fork_note.h"
-#include "net/service/admin/hang_watch.h"
 #include "net/service/admin/metrics.h"
-#include "net/service/admin/replay_progress.h"
-#include "net/service/admin/report.h"
 #include "net/service/log.h"
+#include "net/tls/tls.h"
 #include "paxos/session/server.h"
 #include "storage/leveldb_storage.h"
-#include "storage/witness.h"
+
+namespace paxos::net {
+class ClockWarnings;
+namespace detail {
+class ServersShare;
+}
+}  // namespace paxos::net
+
+namespace paxos::storage {
+class Witness;
+}
 
 namespace paxos::service {
+
+namespace detail {
+class CertificateWatch;
+class ForkNote;
+class HangWatch;
+class HangWatcher;
+class OperatorReport;
+class ReplayProgress;
+}  // namespace detail
 
 // Why a server cannot go on.
 enum class Ending : std::uint8_t {
@@ -78,23 +91,30 @@ struct ShellOptions {
   Log log = LogToStderr;  // not null
   // Not null. It should stop the runtime, and must not destroy the shell.
   std::function<void(Ending ending, const Status& why)> on_end{};
-
-  // Internal. A Host's threads that write small files, and that look for hangs.
-  storage::Worker* file_writer = nullptr;
-  detail::HangWatcher* watchers = nullptr;
-  // Internal. Where the start notes how far it has replayed the log.
-  detail::ReplayProgress* replay = nullptr;
 };
+
+namespace detail {
+// What a Service or a Host lends to a shell. Each may be null.
+struct ShellParts {
+  storage::detail::HostParts disk{};
+  // A host's threads that write small files, and that look for hangs.
+  storage::Worker* file_writer = nullptr;
+  HangWatcher* watchers = nullptr;
+  // Where the start notes how far it has replayed the log.
+  ReplayProgress* replay = nullptr;
+};
+}  // namespace detail
 
 class Shell final : private NodeEvents, private net::TurnHandler {
  public:
   // Opens the directory and checks its log. The disk is not part of the shell, so that a program
   // can close its ports while the disk hangs.
-  static Result<std::unique_ptr<storage::LevelDbStorage>> OpenDisk(net::Runtime& runtime,
-                                                                   const ShellOptions& options);
+  static Result<std::unique_ptr<storage::LevelDbStorage>> OpenDisk(
+      net::Runtime& runtime, const ShellOptions& options, const detail::ShellParts& parts = {});
 
   // `runtime` and `disk` must outlive it.
-  Shell(net::Runtime& runtime, ShellOptions options, storage::LevelDbStorage& disk);
+  Shell(net::Runtime& runtime, ShellOptions options, storage::LevelDbStorage& disk,
+        const detail::ShellParts& parts = {});
   ~Shell() override;
   Shell(const Shell&) = delete;
   Shell& operator=(const Shell&) = delete;
@@ -109,9 +129,9 @@ class Shell final : private NodeEvents, private net::TurnHandler {
 
   // ---- after Start
   // Logs turns that took too long, and with what. It takes the runtime's WhenSlow.
-  void LogSlowTurns() { report_->LogSlowTurns(); }
+  void LogSlowTurns();
   // The loop has stopped, so the lack of turns is no hang.
-  void OnStopped() { hangs_.End(); }
+  void OnStopped();
   // While `why` returns something, that is why the server makes no progress.
   void WaitFor(std::function<std::string()> why);
   // Whether or not the files have changed.
@@ -129,7 +149,7 @@ class Shell final : private NodeEvents, private net::TurnHandler {
   // In Prometheus' text format.
   [[nodiscard]] std::string metrics() const { return Measure().Text(); }
   // Its name as a member, or "node 7".
-  [[nodiscard]] std::string NameOf(NodeId node) const { return report_->NameOf(node); }
+  [[nodiscard]] std::string NameOf(NodeId node) const;
 
   // ---- internal
   // `amend` adds the troubles of the program to each status.
@@ -156,25 +176,26 @@ class Shell final : private NodeEvents, private net::TurnHandler {
 
   net::Runtime& runtime_;
   const ShellOptions options_;
+  detail::ReplayProgress* const replay_;
   storage::LevelDbStorage& disk_;
-  std::optional<net::detail::ServersShare> share_;  // a host has one for all its groups
-  storage::Witness witness_;
+  std::unique_ptr<net::detail::ServersShare> share_;  // a host has one for all its groups
+  const std::unique_ptr<storage::Witness> witness_;
   net::TcpTransport transport_;
-  detail::ForkNote fork_note_;
+  const std::unique_ptr<detail::ForkNote> fork_note_;
   Instant next_look_for_fork_{};
   Instant next_forced_hand_over_{};
-  net::ClockWarnings clock_warnings_;
-  std::optional<detail::CertificateWatch> certificates_;
+  const std::unique_ptr<net::ClockWarnings> clock_warnings_;
+  std::unique_ptr<detail::CertificateWatch> certificates_;
   std::function<void(NodeStatus&)> amend_status_;
   std::function<void()> after_hand_over_;  // while one is under way
   net::Timer departure_;
-  detail::HangWatch hangs_;
+  const std::unique_ptr<detail::HangWatch> hangs_;
 
   // From Start on.
   SessionServer* sessions_ = nullptr;
   net::NodeLoop* loop_ = nullptr;
   std::optional<detail::NodeMeters> meters_;
-  std::optional<detail::OperatorReport> report_;
+  std::unique_ptr<detail::OperatorReport> report_;
 };
 
 }  // namespace paxos::service

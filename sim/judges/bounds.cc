@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "sim/judges/census.h"
 #include "sim/judges/violation.h"
 
 namespace paxos::sim {

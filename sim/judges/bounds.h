@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "paxos/options.h"
-#include "sim/judges/census.h"
 #include "sim/world/observer.h"
 
 namespace paxos::sim {

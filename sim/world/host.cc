@@ -10,6 +10,7 @@
 #include "sim/faults/read_leases.h"
 #include "sim/judges/upgrades.h"
 #include "sim/members/wishes.h"
+#include "sim/world/host_outputs.h"
 
 namespace paxos::sim {
 namespace {
@@ -34,8 +35,8 @@ Host::Host(const HostWorld& world, NodeId id)
       id_(id),
       turns_(world.chance.Of(Subject::kTurn, id.value())),
       clock_(world.swarm.clocks[id.value() - 1]),
-      outputs_(world_, *this, id),
-      disk_(world.queue, world.chance.Of(Subject::kDisk, id.value()), world.swarm.disk, outputs_,
+      outputs_(std::make_unique<detail::HostOutputs>(world_, *this, id)),
+      disk_(world.queue, world.chance.Of(Subject::kDisk, id.value()), world.swarm.disk, *outputs_,
             *this),
       options_(OptionsOf(world, id)) {
   options_.levels = Newest();                              // peers may look before it starts
@@ -73,7 +74,7 @@ void Host::Start() {
   ChooseProgram();
   world_.observer.OnStart(id_, disk_.image());
   program_ = world_.workload.Start(Seams{
-      options_, disk_, outputs_, outputs_,
+      options_, disk_, *outputs_, *outputs_,
       [this](SocketId to, std::string bytes) { world_.sockets.SendToClient(to, std::move(bytes)); },
       runs_former_});
   const Status fit = OpenAndGreet();
@@ -187,7 +188,7 @@ void Host::Stop() {
   held_.clear();
   heard_durable_.clear();
   is_paused_ = turn_ends_soon_ = false;
-  outputs_.OnStop();
+  outputs_->OnStop();
   if (clock_.IsSuspended()) clock_.Resume(world_.queue.now(), Duration{});
   DisarmTimer();
 }
@@ -240,7 +241,7 @@ void Host::Calm() {
   WakeUp(Duration{});
   CorrectClock();
   if (clock_.IsSteered()) SteerClock(0);
-  outputs_.Calm();
+  outputs_->Calm();
   disk_.Calm();
   Resume();
   if (!RunsNewest()) Crash(Death::kSocketsClosed);
@@ -407,7 +408,7 @@ void Host::OnDurable(PersistSeq seq) {
 void Host::OnWriteFailed(const Status& why) {
   Note(EventKind::kWriteFailed, Number{});
   Input([this, why](Program& program) {
-    outputs_.OnToldOfFailure();
+    outputs_->OnToldOfFailure();
     program.node().OnWriteFailed(why);
   });
 }

@@ -14,13 +14,16 @@
 #include "sim/world/clock_machine.h"
 #include "sim/world/disk.h"
 #include "sim/world/event_queue.h"
-#include "sim/world/host_outputs.h"
 #include "sim/world/network.h"
 #include "sim/world/observer.h"
 #include "sim/world/slow_machine.h"
 #include "sim/world/trace.h"
 
 namespace paxos::sim {
+
+namespace detail {
+class HostOutputs;
+}
 
 // Whom a process greets before it says anything else, unless its connections do.
 class Greeter {
@@ -174,7 +177,7 @@ class Host final : private StorageEvents {
   NodeId id_;
   Random turns_;
   MachineClock clock_;
-  detail::HostOutputs outputs_;
+  const std::unique_ptr<detail::HostOutputs> outputs_;
   Disk disk_;
   ReplicaOptions options_;
   std::unique_ptr<Program> program_;

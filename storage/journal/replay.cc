@@ -47,10 +47,11 @@ Status RefusalWithoutJournal() {
           "here, and then Join it"};
 }
 
-Status ReplayShare(const StorageOptions& options, LevelDbStorage::Parts& parts) {
-  const JournalShare& share = *options.journal_share;
+Status ReplayShare(const StorageOptions& options, const HostParts& host,
+                   LevelDbStorage::Parts& parts) {
+  const JournalShare& share = *host.journal_share;
   const auto batches = BatchesToReplay(share, parts.log->summary().persisted);
-  if (!batches && (!options.heals || options.refuses_journal_gaps)) return batches.error();
+  if (!batches && (!options.heals || host.refuses_journal_gaps)) return batches.error();
   Status status = share.is_in_doubt ? KeepInDoubt(parts) : Status::Ok();
   if (status.ok())
     status = batches ? StoreBatches(*batches, *parts.log) : StorePastGaps(share, parts);

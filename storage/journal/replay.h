@@ -11,10 +11,11 @@ namespace paxos::storage::detail {
 // [N1] kConflict, with the way out.
 Status RefusalWithoutJournal();
 
-// Stores what the opened log lacks of `options.journal_share`, and frees the directory from the
+// Stores what the opened log lacks of `host.journal_share`, and frees the directory from the
 // journal. After a crash it can be repeated. [H1] With `options.heals` it goes on after lost
 // batches, as paxos/core/journal_gaps.h describes.
-Status ReplayShare(const StorageOptions& options, LevelDbStorage::Parts& parts);
+Status ReplayShare(const StorageOptions& options, const HostParts& host,
+                   LevelDbStorage::Parts& parts);
 
 // [N2] Whether the directory is in doubt because a replay has missed records that were durable, and
 // may lack their votes. A bad last record that was not noted is mostly a write that was never

@@ -12,8 +12,10 @@
 #include "paxos/check.h"
 #include "paxos/core/journal_gaps.h"
 #include "storage/files/disk_space.h"
+#include "storage/log/keys.h"
 #include "storage/log/leveldb_terms.h"
 #include "storage/log/log_end.h"
+#include "storage/log/log_recovery.h"
 #include "storage/log/merge_gate.h"
 
 namespace paxos::storage {

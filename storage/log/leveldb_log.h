@@ -17,9 +17,8 @@
 #include "paxos/core/numbered_batch.h"
 #include "paxos/core/record.h"
 #include "quorate/result.h"
-#include "storage/log/keys.h"
-#include "storage/log/log_recovery.h"
 #include "storage/log/mending.h"
+#include "storage/seal.h"
 #include "storage/storage_options.h"
 
 namespace paxos::storage {

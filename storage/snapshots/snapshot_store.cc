@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "storage/log/leveldb_terms.h"
+#include "storage/snapshots/snapshot_file.h"
 
 namespace paxos::storage {
 namespace {
@@ -27,6 +28,11 @@ Status AsOverloadedIfShort(const Status& failure) {
 }
 
 }  // namespace
+
+SnapshotStore::SnapshotStore(FileSystem& files, const std::string& directory, Permission may_grow)
+    : files_(files), directory_(directory + "/snapshots"), may_grow_(std::move(may_grow)) {}
+
+SnapshotStore::~SnapshotStore() = default;
 
 Status SnapshotStore::Check(const SnapshotInfo& named) const {
   if (named.mark == Slot{}) return Status::Ok();

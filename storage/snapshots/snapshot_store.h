@@ -17,11 +17,13 @@
 
 #include "paxos/frozen_state.h"
 #include "paxos/snapshots/snapshot.h"
+#include "paxos/state_source.h"
 #include "quorate/result.h"
 #include "storage/files/file_system.h"
-#include "storage/snapshots/snapshot_file.h"
 
 namespace paxos::storage {
+
+class SnapshotWriter;
 
 class SnapshotStore {
  public:
@@ -29,8 +31,8 @@ class SnapshotStore {
   using Permission = std::function<Status()>;
 
   // In `directory`, a data directory. `files` must outlive the store.
-  SnapshotStore(FileSystem& files, const std::string& directory, Permission may_grow)
-      : files_(files), directory_(directory + "/snapshots"), may_grow_(std::move(may_grow)) {}
+  SnapshotStore(FileSystem& files, const std::string& directory, Permission may_grow);
+  ~SnapshotStore();
 
   // `named` is the one that counts (mark 0: none). kDamaged: it is not there.
   [[nodiscard]] Status Check(const SnapshotInfo& named) const;

@@ -29,9 +29,9 @@ inline StorageOptions SmallFiles() {
 
 inline Result<std::unique_ptr<LevelDbStorage>> OpenNode(
     const std::string& directory, Post post, FileSystem& files = QuickFileSystem::Get(),
-    const StorageOptions& options = SmallFiles()) {
+    const StorageOptions& options = SmallFiles(), const detail::HostParts& host = {}) {
   return OpenStorage(directory, kIdentity.cluster, kIdentity.node, kGroup, options, std::move(post),
-                     files);
+                     files, host);
 }
 
 // A data directory on a disk that can lose power and fail; the contract's MyDisk.

@@ -8,6 +8,7 @@
 #include "net/service/admin/in_sessions.h"
 #include "net/service/admin/stored_state.h"
 #include "net/service/names.h"
+#include "net/service/server/launch_options.h"
 #include "net/service/server/setup.h"
 #include "quorate/admin.h"
 #include "storage/files/directory_lock.h"
@@ -186,7 +187,7 @@ std::string Describe(const DirectoryInfo& info) {
 }
 
 // Only the log knows the servers that have joined after this one.
-Result<Setup> detail::WithMoves(const ServiceOptions& options, Setup setup) {
+Result<Setup> detail::WithMoves(const LaunchOptions& options, Setup setup) {
   if (options.moved.empty()) return setup;
   NoMachine none;
   Result<DirectoryInfo> info = ReadDirectory(options, setup, none);

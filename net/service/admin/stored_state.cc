@@ -166,11 +166,9 @@ Result<StoredState> ReadScratchCopy(ScratchCopy& copy, const StoredDisk& disk, R
                                     StateMachine& machine) {
   const auto storage = storage::OpenStorage(
       copy.path(), disk.identity.cluster, disk.identity.node, GroupId{},
-      {.free_bytes_min = 0,
-       .heals = reading != Reading::kCheck,
-       .journal_share = disk.journal_share,
-       .refuses_journal_gaps = reading == Reading::kSalvage},
-      [](const std::function<void()>& /*news*/) {}, copy);
+      {.free_bytes_min = 0, .heals = reading != Reading::kCheck},
+      [](const std::function<void()>& /*news*/) {}, copy,
+      {.journal_share = disk.journal_share, .refuses_journal_gaps = reading == Reading::kSalvage});
   if (!storage.has_value()) return storage.error();
   return Replayer(**storage, reading).Replay(ReplayOptionsOf(disk), machine);
 }

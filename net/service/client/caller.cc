@@ -33,7 +33,8 @@ Instant detail::DeadlineIn(Duration limit) {
 }
 
 Result<std::unique_ptr<Caller>> Caller::Make(net::Runtime& runtime, const ClientOptions& options,
-                                             ClusterId cluster) {
+                                             ClusterId cluster,
+                                             std::shared_ptr<detail::NearPort> near_port) {
   const auto servers = ParseAddresses(options.servers);
   if (!servers) return servers.error().Annotate("the list of addresses for clients");
   if (options.timeout <= Duration{} || options.session_ttl.count() <= 0)
@@ -42,7 +43,8 @@ Result<std::unique_ptr<Caller>> Caller::Make(net::Runtime& runtime, const Client
                                    .seed = net::DrawFromSystem(),
                                    .backoff_max = std::chrono::milliseconds{200}};
   std::unique_ptr<Caller> caller(new Caller(runtime, options, calls));
-  if (Status configured = caller->connection_.Configure(options, cluster); !configured.ok())
+  if (Status configured = caller->connection_.Configure(options, cluster, std::move(near_port));
+      !configured.ok())
     return configured;
   return caller;
 }

@@ -27,9 +27,15 @@ namespace paxos::service {
 class Caller final : private net::TurnHandler {
  public:
   // `runtime` must outlive it. `cluster`: the one to keep to; 0 leaves that to `options`.
-  static Result<std::unique_ptr<Caller>> Make(net::Runtime& runtime, const ClientOptions& options,
-                                              ClusterId cluster = {});
+  // `near_port`: of a server in this process, which is reached without a socket.
+  static Result<std::unique_ptr<Caller>> Make(
+      net::Runtime& runtime, const ClientOptions& options, ClusterId cluster = {},
+      std::shared_ptr<detail::NearPort> near_port = nullptr);
   ~Caller() override;
+
+  [[nodiscard]] const std::shared_ptr<detail::NearPort>& near_port() const {
+    return connection_.near_port();
+  }
 
   // Each `on_end` is called once, at the end of a turn, and may call again.
   void Call(std::string call, Callback<std::string> on_end);
@@ -104,7 +110,7 @@ class Caller final : private net::TurnHandler {
   void AskWhatIsDue(Instant now);
   void LearnServers();
   [[nodiscard]] bool SearchesAllHosts() const {
-    return options_.shared != nullptr && options_.near_port == nullptr && learns_servers_;
+    return options_.shared != nullptr && near_port() == nullptr && learns_servers_;
   }
   void Deliver(EndedCall& ended);
   void Connect(const paxos::Connect& wish);

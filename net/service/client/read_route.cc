@@ -25,7 +25,7 @@ Caller& ReadRoute::Choose() {
     if (member.role == MemberRole::kVoter && ParseAddresses(member.client_address))
       options.servers += "," + member.client_address;
   }
-  auto made = Caller::Make(runtime_, options, cluster_);
+  auto made = Caller::Make(runtime_, options, cluster_, calls_.near_port());
   if (!made) return calls_;  // its certificates may be being renewed
   reads_ = *std::move(made);
   reads_->WhenMembersAreTold(std::bind_front(&ReadRoute::OnMembers, this, reads_.get()));

@@ -16,8 +16,9 @@ ServiceConnection::ServiceConnection(net::Runtime& runtime, SessionClient& clien
       socket_(runtime, client, {[this](const std::string& /*endpoint*/) { return MakeProtocol(); }},
               *this) {}
 
-Status ServiceConnection::Configure(const ClientOptions& options, ClusterId cluster) {
-  near_port_ = options.near_port;
+Status ServiceConnection::Configure(const ClientOptions& options, ClusterId cluster,
+                                    std::shared_ptr<NearPort> near_port) {
+  near_port_ = std::move(near_port);
   cluster_ = options.cluster.empty() ? cluster : ClusterIdOf(options.cluster);
   if (options.shared != nullptr) trunks_ = options.shared->trunks();
   if (options.tls.empty()) return Status::Ok();

@@ -30,7 +30,9 @@ class ServiceConnection final : private net::detail::ServerConnectionEvents {
   ServiceConnection(net::Runtime& runtime, SessionClient& client, Events events);
   // Loads the certificates. `cluster` counts if `options` name none. If it is 0 too, the connection
   // keeps to the cluster of its certificate, or else to the first one that it meets.
-  Status Configure(const ClientOptions& options, ClusterId cluster);
+  Status Configure(const ClientOptions& options, ClusterId cluster,
+                   std::shared_ptr<NearPort> near_port);
+  [[nodiscard]] const std::shared_ptr<NearPort>& near_port() const { return near_port_; }
 
   // Ends the last attempt, and begins one.
   void Open(const Connect& wish);

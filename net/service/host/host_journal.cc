@@ -181,14 +181,13 @@ Result<PersistSeq> HostJournal::OpenOnce(const std::string& group,
   if (share != nullptr) log_(Severity::kInfo, group + ": replaying the journal");
   ServiceOptions options;
   FitToBudgets(options_, options);
-  options.storage.journal_share = share;
   options.storage.heals = true;
   // Going on past a gap drops entries that only a peer can give back, and that Salvage could save.
   const bool is_alone = share != nullptr && IsAlone(directory_.PathOf(group), *share);
-  options.storage.refuses_journal_gaps = is_alone;
-  const auto disk =
-      storage::OpenStorage(directory_.PathOf(group), identity.cluster, identity.node, GroupId{},
-                           options.storage, [](const std::function<void()>& /*news*/) {});
+  const auto disk = storage::OpenStorage(
+      directory_.PathOf(group), identity.cluster, identity.node, GroupId{}, options.storage,
+      [](const std::function<void()>& /*news*/) {}, storage::FileSystem::Posix(),
+      {.journal_share = share, .refuses_journal_gaps = is_alone});
   if (!disk && is_alone && disk.error().code() == ErrorCode::kDamaged) {
     return disk.error().WithMessage(disk.error().message() +
                                     ". No other server has a copy: restore a backup, or Salvage");

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "net/client_budget.h"
 #include "net/service/admin/certificate_watch.h"
 #include "net/service/client/shared_connections.h"
 #include "net/service/host/hosted_group.h"

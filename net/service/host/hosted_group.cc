@@ -7,20 +7,22 @@
 namespace paxos::service::detail {
 
 HostedGroup::HostedGroup(std::string name, std::shared_ptr<HostThreads> threads, Ports ports,
-                         storage::detail::Journal* journal)
+                         storage::detail::Journal* journal, storage::detail::TableFiles& tables)
     : name_(std::move(name)),
       threads_(std::move(threads)),
       ports_(std::move(ports)),
-      journal_(journal) {}
+      journal_(journal),
+      tables_(tables) {}
 
-void HostedGroup::Equip(ShellOptions& shell) {
-  shell.storage.log_pool = &threads_->disks;
-  shell.storage.background_pool = &threads_->background;
+void HostedGroup::Equip(ShellOptions& shell, ShellParts& parts) {
+  parts.disk.log_pool = &threads_->disks;
+  parts.disk.background_pool = &threads_->background;
+  parts.disk.table_files = &tables_;
   shell.transport.shared_port = ports_.peers;
   shell.transport.trunks = ports_.trunks;
-  shell.file_writer = &file_writer_;
-  shell.watchers = &watchers();
-  shell.replay = &replay_;
+  parts.file_writer = &file_writer_;
+  parts.watchers = &watchers();
+  parts.replay = &replay_;
 }
 
 Status HostedGroup::AttachToJournal(storage::LevelDbStorage& disk) {

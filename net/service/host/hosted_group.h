@@ -7,6 +7,7 @@
 #include <mutex>
 #include <optional>
 
+#include "net/service/admin/replay_progress.h"
 #include "net/service/host/threads.h"
 #include "net/service/shell.h"
 #include "net/tls/retired.h"
@@ -28,9 +29,9 @@ class HostedGroup {
     std::shared_ptr<SharedConnections> calls{};
   };
 
-  // `journal` may be null, and lasts as the ports do.
+  // `journal` may be null. It and `tables` last as the ports do.
   HostedGroup(std::string name, std::shared_ptr<HostThreads> threads, Ports ports,
-              storage::detail::Journal* journal);
+              storage::detail::Journal* journal, storage::detail::TableFiles& tables);
 
   // ---- for the server
   [[nodiscard]] const std::string& name() const { return name_; }
@@ -41,7 +42,7 @@ class HostedGroup {
   [[nodiscard]] storage::detail::ThreadPool& machine_pool() { return threads_->machines; }
   [[nodiscard]] storage::Worker& file_writer() { return file_writer_; }
   [[nodiscard]] HangWatcher& watchers() { return threads_->watchers; }
-  void Equip(ShellOptions& shell);
+  void Equip(ShellOptions& shell, ShellParts& parts);
   Status AttachToJournal(storage::LevelDbStorage& disk);
   void OnStarted(RunningServer& server);
   // The server is being destroyed.
@@ -67,6 +68,7 @@ class HostedGroup {
   const Reactors::Place place_ = threads_->reactors.TakePlace();
   const Ports ports_;
   storage::detail::Journal* const journal_;
+  storage::detail::TableFiles& tables_;
   storage::Worker file_writer_{&threads_->small_files};
   ReplayProgress replay_;
   mutable std::mutex mutex_;  // for all below

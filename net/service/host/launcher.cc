@@ -8,6 +8,7 @@
 #include "net/service/names.h"
 #include "net/service/server/admission.h"
 #include "net/service/server/first_start.h"
+#include "net/service/server/service_launch.h"
 #include "net/service/server/setup.h"
 #include "quorate/admin.h"
 
@@ -47,8 +48,8 @@ Status CheckMayWait() {
           "this call of the host waits, and was made in a callback or in a state machine"};
 }
 
-Result<ServiceOptions> Launcher::Take(const std::string& group, const ServiceOptions& given,
-                                      Use use) const {
+Result<LaunchOptions> Launcher::Take(const std::string& group, const ServiceOptions& given,
+                                     Use use) const {
   for (const Status& checked : {CheckMayWait(), CheckGroupName(group), CheckLeftToHost(given)})
     if (!checked.ok()) return checked.WithoutEffect();
   HostGroups::CheckRoom check_room;
@@ -62,11 +63,11 @@ Result<ServiceOptions> Launcher::Take(const std::string& group, const ServiceOpt
       return opened.WithoutEffect();
     check_room = std::bind_front(&HostNetwork::MakeRoomFor, &host_.network);
   }
-  ServiceOptions options = OptionsOf(group, given);
+  LaunchOptions options(OptionsOf(group, given));
   auto hosted = host_.groups.Take(
       group,
       std::make_unique<HostedGroup>(group, host_.threads, host_.network.PortsFor(options.tls),
-                                    host_.journal.for_groups()),
+                                    host_.journal.for_groups(), host_.tables),
       check_room);
   if (!hosted) return hosted.error().WithoutEffect();
   options.hosted = *std::move(hosted);
@@ -90,7 +91,6 @@ ServiceOptions Launcher::OptionsOf(const std::string& group, ServiceOptions opti
     log(severity, group + ": " + line);
   };
   FitToBudgets(host_.options, options);
-  options.storage.table_files = &host_.tables;
   options.tuning.replica.aligns_heartbeats = true;
   return options;
 }
@@ -144,15 +144,15 @@ Status Launcher::CheckIsNewName(const std::string& group) const {
       .WithoutEffect();
 }
 
-Status Launcher::Init(const ServiceOptions& taken, const std::vector<std::string>& servers) const {
+Status Launcher::Init(const LaunchOptions& taken, const std::vector<std::string>& servers) const {
   const std::string& group = taken.hosted->name();
   for (const Status& checked : {CheckListsThisHost(servers), CheckIsNewName(group)})
     if (!checked.ok()) return checked;
-  return Service::Init(taken, {group, host_.self.name, servers});
+  return ServiceLaunch::Init(taken, {group, host_.self.name, servers});
 }
 
 // [N1] A tombstone is of an earlier epoch, whose votes have nothing to do with these ids.
-Status Launcher::InitIn(const Origin& origin, const ServiceOptions& taken,
+Status Launcher::InitIn(const Origin& origin, const LaunchOptions& taken,
                         const std::vector<std::string>& servers, const std::string& path,
                         std::unique_ptr<ServiceMachine> machine) const {
   if (Status listed = CheckListsThisHost(servers); !listed.ok()) return listed;
@@ -162,14 +162,14 @@ Status Launcher::InitIn(const Origin& origin, const ServiceOptions& taken,
   return setup ? service::MakeDirectory(taken.directory, *setup) : setup.error();
 }
 
-Joining Launcher::Complete(const ServiceOptions& taken, Joining joining) const {
+Joining Launcher::Complete(const LaunchOptions& taken, Joining joining) const {
   joining.self = host_.options.self;
   joining.cluster = taken.hosted->name();
   return joining;
 }
 
 Status Launcher::Delete(const std::string& group) const {
-  const Result<ServiceOptions> taken = Take(group, {}, Use::kFiles);
+  const Result<LaunchOptions> taken = Take(group, {}, Use::kFiles);
   if (Status deleted = taken ? host_.directory.Delete(group) : taken.error(); !deleted.ok())
     return deleted;
   if (const std::optional<ReplicaInfo> own = host_.groups.Describe(group)) NoteDeletion(*own);
@@ -192,7 +192,7 @@ void Launcher::NoteDeletion(const ReplicaInfo& replica) const {
 
 // [N1] A founder with others notes that it was admitted before it sends or stores anything.
 Status Launcher::Discard(const std::string& group) const {
-  const Result<ServiceOptions> taken = Take(group, {}, Use::kFiles);
+  const Result<LaunchOptions> taken = Take(group, {}, Use::kFiles);
   if (!taken) return taken.error();
   if (!WaitsForFounders(taken->directory))
     return {ErrorCode::kConflict, "its founder on this host may have taken part"};
@@ -204,7 +204,7 @@ Status Launcher::Discard(const std::string& group) const {
 
 // The directory first gets the end of its log from the journal, unless it is beyond that.
 Status Launcher::SetAside(const std::string& group) const {
-  const Result<ServiceOptions> taken = Take(group, {}, Use::kFiles);
+  const Result<LaunchOptions> taken = Take(group, {}, Use::kFiles);
   if (!taken) return taken.error();
   if (const Status replayed = host_.journal.Replay(group); !replayed.ok())
     WithoutExceptions(taken->log)(

@@ -11,6 +11,7 @@
 #include "net/service/host/host_journal.h"
 #include "net/service/host/host_network.h"
 #include "net/service/host/host_register.h"
+#include "net/service/server/launch_options.h"
 #include "storage/files/table_files.h"
 
 namespace paxos::service::detail {
@@ -41,7 +42,7 @@ class Launcher {
 
   // Completes `given`. The group is taken for as long as the result, or a service that was made of
   // it, exists.
-  Result<ServiceOptions> Take(const std::string& group, const ServiceOptions& given, Use use) const;
+  Result<LaunchOptions> Take(const std::string& group, const ServiceOptions& given, Use use) const;
   // Notes the group as its directory has it, or forgets it if it has none.
   void Note(const std::string& group, const ServerVerdict& verdict) const;
   // The register says that the instance which this host has was replaced or deleted. It does not
@@ -49,12 +50,12 @@ class Launcher {
   [[nodiscard]] bool HasEnded(const std::string& group) const;
 
   // ---- as in Host, for a group that is taken
-  Status Init(const ServiceOptions& taken, const std::vector<std::string>& servers) const;
+  Status Init(const LaunchOptions& taken, const std::vector<std::string>& servers) const;
   // With an epoch. `machine` is used up if `origin` names a backup, which `path` is then.
-  Status InitIn(const Origin& origin, const ServiceOptions& taken,
+  Status InitIn(const Origin& origin, const LaunchOptions& taken,
                 const std::vector<std::string>& servers, const std::string& path,
                 std::unique_ptr<ServiceMachine> machine) const;
-  [[nodiscard]] Joining Complete(const ServiceOptions& taken, Joining joining) const;
+  [[nodiscard]] Joining Complete(const LaunchOptions& taken, Joining joining) const;
 
   // ---- for a group that is not
   Status Delete(const std::string& group) const;

@@ -30,7 +30,7 @@ Result<std::string> SalvagedReplica::DirectoryOf(const InstanceKey& instance) co
 
 Status SalvagedReplica::Write(const InstanceKey& instance, const ServiceOptions& options,
                               const Factory& factory, std::string& facts) const try {
-  const Result<ServiceOptions> taken = launcher_.Take(group_, {}, Launcher::Use::kFiles);
+  const Result<LaunchOptions> taken = launcher_.Take(group_, {}, Launcher::Use::kFiles);
   const Result<std::string> directory = taken ? DirectoryOf(instance) : taken.error();
   if (!directory) return directory.error();
   static_cast<void>(launcher_.host().journal.Replay(group_));  // or else the share is read in place

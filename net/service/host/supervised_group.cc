@@ -6,6 +6,7 @@
 
 #include "net/service/names.h"
 #include "net/service/server/admission.h"
+#include "net/service/server/service_launch.h"
 #include "net/service/server/watched_machine.h"
 #include "paxos/health.h"
 #include "quorate/admin.h"
@@ -21,7 +22,7 @@ constexpr Duration kSteadyRun = std::chrono::minutes{1};
 
 thread_local bool calls_factories = false;
 
-Status FinishIfNearlyMade(const ServiceOptions& taken, ServiceMachine& /*machine*/) {
+Status FinishIfNearlyMade(const LaunchOptions& taken, ServiceMachine& /*machine*/) {
   if (!storage::detail::IsNearlyMade(taken.directory)) return Status::Ok();
   const Result<Setup> setup = ReadSetupEvenIfNearlyMade(taken.directory);
   return setup ? service::MakeDirectory(taken.directory, *setup) : setup.error();
@@ -103,14 +104,14 @@ Status SupervisedGroup::Init(const std::vector<std::string>& servers) {
     return Status(ErrorCode::kConflict, "this host has it already")
         .WithReason(ErrorReason::kExists)
         .WithoutEffect();
-  return Make([&](const ServiceOptions& taken, ServiceMachine& /*machine*/) {
+  return Make([&](const LaunchOptions& taken, ServiceMachine& /*machine*/) {
     return launcher_.Init(taken, servers);
   });
 }
 
 Status SupervisedGroup::Obey(const JoinReplica& order) {
   if (HasDirectory()) return Adopt();
-  return Make([&](const ServiceOptions& taken, ServiceMachine& machine) {
+  return Make([&](const LaunchOptions& taken, ServiceMachine& machine) {
     const Joining joining{.servers = order.servers,
                           .replaces = order.replaces,
                           .is_read_replica = order.is_read_replica};
@@ -127,7 +128,7 @@ Status SupervisedGroup::Adopt() {
 }
 
 Status SupervisedGroup::Make(const Preparation& make_directory) {
-  Status made = Launch([&](const ServiceOptions& taken, ServiceMachine& machine) {
+  Status made = Launch([&](const LaunchOptions& taken, ServiceMachine& machine) {
     Status status = make_directory(taken, machine);
     if (!status.ok()) return status;
     launcher_.Note(name_, VerdictOfMaking());
@@ -167,13 +168,13 @@ Status SupervisedGroup::Launch(const Preparation& prepare) try {
     then(why);
     if (tell) tell(why);
   };
-  const Result<ServiceOptions> taken = launcher_.Take(name_, options, Launcher::Use::kServer);
+  const Result<LaunchOptions> taken = launcher_.Take(name_, options, Launcher::Use::kServer);
   if (!taken) return taken.error();
   auto machine = MakeMachine();
   if (!machine) return machine.error();
   if (Status prepared = prepare(*taken, **machine); !prepared.ok()) return prepared;
   const Result<Setup> setup = ReadSetup(taken->directory);
-  auto started = setup ? Service::Start(*taken, *std::move(machine)) : setup.error();
+  auto started = setup ? ServiceLaunch::Start(*taken, *std::move(machine)) : setup.error();
   start_time_ = net::Now() - started_;
   if (!started) return started.error();
   self_ = setup->self;
@@ -213,7 +214,7 @@ Status SupervisedGroup::Obey(const FoundInstance& order) {
   if (found && found->self.node != founder)
     return {ErrorCode::kUnavailable, "this host still has another group of that name"};
   if (!found) founded_ = founder;
-  const auto make = [&](const ServiceOptions& taken, ServiceMachine& /*machine*/) {
+  const auto make = [&](const LaunchOptions& taken, ServiceMachine& /*machine*/) {
     if (order.origin.epoch == 0) return launcher_.Init(taken, order.servers);
     auto loader = MakeMachine();
     if (!loader) return loader.error();

@@ -58,7 +58,7 @@ class SupervisedGroup {
   bool SetAsideIfEnded();
 
  private:
-  using Preparation = std::function<Status(const ServiceOptions& taken, ServiceMachine& machine)>;
+  using Preparation = std::function<Status(const LaunchOptions& taken, ServiceMachine& machine)>;
 
   [[nodiscard]] const Launcher::Parts& host() const { return launcher_.host(); }
   [[nodiscard]] bool HasDirectory() const;

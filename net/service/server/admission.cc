@@ -14,7 +14,7 @@ namespace paxos::service {
 namespace {
 
 // With TLS, its certificate says which node it is, unless that is its host's.
-Result<NodeId> IdOfJoiner(const ServiceOptions& options, const MembersStatus& members) {
+Result<NodeId> IdOfJoiner(const detail::LaunchOptions& options, const MembersStatus& members) {
   if (options.tls.empty()) return DrawNodeId();
   const auto tls = net::Tls::Load(options.tls);
   if (!tls) return tls.error();
@@ -46,7 +46,7 @@ Status CheckApart(const MemberInfo& self, const MemberInfo& other) {
   return {ErrorCode::kInvalidArgument, TitleOf(other) + " has " + shared + ": " + remedy};
 }
 
-Result<Setup> SetupOfJoiner(const ServiceOptions& options, const Joining& joining,
+Result<Setup> SetupOfJoiner(const detail::LaunchOptions& options, const Joining& joining,
                             const MemberInfo& self, std::uint32_t level,
                             detail::Namesake namesake) {
   const auto report = FetchMembers(
@@ -95,7 +95,7 @@ bool IsSetupFor(const Setup& setup, const Joining& joining, const MemberInfo& se
          joining.replaces == (replaced == setup.others.end() ? "" : replaced->name);
 }
 
-Result<Setup> PrepareJoiner(const ServiceOptions& options, const Joining& joining,
+Result<Setup> PrepareJoiner(const detail::LaunchOptions& options, const Joining& joining,
                             std::uint32_t level, detail::Namesake namesake,
                             const detail::Outline* inherited = nullptr) {
   const Result<MemberInfo> self = ParseServer(joining.self);
@@ -143,8 +143,9 @@ NodeId detail::PredecessorOf(const Setup& setup) {
 }
 
 // A Join that is repeated has been checked, and the cluster may need this server to answer.
-Result<Setup> detail::PrepareToJoinWith(const ServiceOptions& options, const Joining& joining,
-                                        ServiceMachine& machine, Namesake namesake) {
+Result<Setup> detail::PrepareToJoinWith(const detail::LaunchOptions& options,
+                                        const Joining& joining, ServiceMachine& machine,
+                                        Namesake namesake) {
   const std::uint32_t level = LevelOf(options, machine);
   const std::uint32_t own = FirstStateOf(machine);
   const bool can_compare = own != 0 || machine.CanRead(1, {}).has_value();
@@ -162,7 +163,7 @@ Result<Setup> detail::PrepareToJoinWith(const ServiceOptions& options, const Joi
   return PrepareJoiner(options, joining, level, namesake, &*outline);
 }
 
-Result<Setup> detail::PrepareToFound(const ServiceOptions& options, const Founding& founding,
+Result<Setup> detail::PrepareToFound(const detail::LaunchOptions& options, const Founding& founding,
                                      const Origin& origin) {
   if (Status given = CheckGiven(options); !given.ok()) return given;
   Result<Setup> setup = SetupOfFounderIn(origin, founding.cluster, founding.self, founding.servers,
@@ -185,7 +186,7 @@ Result<Setup> detail::PrepareToFound(const ServiceOptions& options, const Foundi
   return setup;
 }
 
-Status Found(const ServiceOptions& options, const Founding& founding) {
+Status Found(const detail::LaunchOptions& options, const Founding& founding) {
   if (detail::EndsInBackupTag(founding.cluster))
     return {ErrorCode::kInvalidArgument,
             "every founder of " + founding.cluster + " is made by Restore"};
@@ -198,7 +199,7 @@ Status Found(const ServiceOptions& options, const Founding& founding) {
   return MakeDirectory(options.directory, *setup);
 }
 
-Result<Setup> PrepareToJoin(const ServiceOptions& options, const Joining& joining) {
+Result<Setup> PrepareToJoin(const detail::LaunchOptions& options, const Joining& joining) {
   return PrepareJoiner(options, joining, UINT32_MAX, detail::Namesake::kIsRefused);
 }
 

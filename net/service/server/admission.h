@@ -1,17 +1,18 @@
 // How a server gets its data directory: as a founder, or from a running cluster.
 #pragma once
 
+#include "net/service/server/launch_options.h"
 #include "net/service/server/setup.h"
 #include "quorate/machine.h"
 #include "quorate/options.h"
 
 namespace paxos::service {
 
-Status Found(const ServiceOptions& options, const Founding& founding);
+Status Found(const detail::LaunchOptions& options, const Founding& founding);
 
 // Makes the directory, or reads the one that an earlier attempt made. `self.replaces` of the result
 // is the member whose place it takes.
-Result<Setup> PrepareToJoin(const ServiceOptions& options, const Joining& joining);
+Result<Setup> PrepareToJoin(const detail::LaunchOptions& options, const Joining& joining);
 
 namespace detail {
 Status CheckGiven(const ServiceOptions& options);
@@ -24,10 +25,10 @@ enum class Namesake : std::uint8_t {
 NodeId PredecessorOf(const Setup& setup);
 // PrepareToJoin, and the new directory inherits a member's history [U2]. kForeign: the cluster has
 // begun with another database than `machine` would.
-Result<Setup> PrepareToJoinWith(const ServiceOptions& options, const Joining& joining,
+Result<Setup> PrepareToJoinWith(const detail::LaunchOptions& options, const Joining& joining,
                                 ServiceMachine& machine, Namesake namesake = Namesake::kIsRefused);
 // The checks before a founder's directory is made.
-Result<Setup> PrepareToFound(const ServiceOptions& options, const Founding& founding,
+Result<Setup> PrepareToFound(const detail::LaunchOptions& options, const Founding& founding,
                              const Origin& origin = {});
 }  // namespace detail
 

@@ -84,7 +84,7 @@ ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
 }
 
 // It does not listen there by itself: an address that others dial may be that of a NAT.
-void WarnIfLeftBehind(const ServiceOptions& options, const MemberInfo& self,
+void WarnIfLeftBehind(const LaunchOptions& options, const MemberInfo& self,
                       const Configuration& members) {
   const MemberInfo* logged = members.Find(self.node);
   if (logged != nullptr && options.hosted)

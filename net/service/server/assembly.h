@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 
+#include "net/service/server/launch_options.h"
 #include "net/service/server/setup.h"
 #include "net/service/shell.h"
 #include "quorate/machine.h"
@@ -19,7 +20,7 @@ ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
                             std::shared_ptr<net::Tls> tls,
                             const std::function<void(const Status&)>& on_end);
 // Logs it if `members` have other addresses of the server than those at which it listens.
-void WarnIfLeftBehind(const ServiceOptions& options, const MemberInfo& self,
+void WarnIfLeftBehind(const LaunchOptions& options, const MemberInfo& self,
                       const Configuration& members);
 
 // The machine level that the program understands [U1].

@@ -54,7 +54,7 @@ void MemberProbe::Drop() {
 }
 
 LeadPlacement::LeadPlacement(net::Runtime& runtime, SessionServer& sessions,
-                             const ServiceOptions& options)
+                             const LaunchOptions& options)
     : sessions_(sessions),
       host_address_(options.hosted->ports().known_as.client_address),
       log_(options.log),

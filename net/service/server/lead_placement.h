@@ -12,6 +12,7 @@
 #include <string>
 
 #include "net/service/client/caller.h"
+#include "net/service/server/launch_options.h"
 #include "paxos/session/server.h"
 
 namespace paxos::service::detail {
@@ -38,7 +39,7 @@ class MemberProbe {
 class LeadPlacement {
  public:
   // `options.hosted` is set, and `sessions` is started. It runs on the server's loop.
-  LeadPlacement(net::Runtime& runtime, SessionServer& sessions, const ServiceOptions& options);
+  LeadPlacement(net::Runtime& runtime, SessionServer& sessions, const LaunchOptions& options);
 
   // For the spreading of leaders: one attempt, whose outcome nobody is told.
   void Offer(NodeId to);

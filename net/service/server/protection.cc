@@ -7,7 +7,8 @@
 namespace paxos::service {
 namespace {
 
-Result<std::shared_ptr<net::Tls>> TlsOfHostFor(const ServiceOptions& options, const Setup& setup) {
+Result<std::shared_ptr<net::Tls>> TlsOfHostFor(const detail::LaunchOptions& options,
+                                               const Setup& setup) {
   auto tls = detail::TlsOfClient(detail::OwnClientOptions(options));
   const std::string& host = options.hosted->ports().known_as.name;
   if (!tls || setup.self.name == host) return tls;
@@ -36,7 +37,8 @@ Status CheckAddresses(const ServiceOptions& options, const MemberInfo& self) {
   return Status::Ok();
 }
 
-Result<std::shared_ptr<net::Tls>> LoadTlsOf(const ServiceOptions& options, const Setup& setup) {
+Result<std::shared_ptr<net::Tls>> LoadTlsOf(const detail::LaunchOptions& options,
+                                            const Setup& setup) {
   if (options.tls.empty()) return std::shared_ptr<net::Tls>();
   if (options.hosted && options.hosted->is_on_trunks()) return TlsOfHostFor(options, setup);
   auto tls = net::Tls::Load(options.tls);
@@ -57,7 +59,7 @@ Result<std::shared_ptr<net::Tls>> LoadTlsOf(const ServiceOptions& options, const
                     "). Give each server the folder that was made for it");
 }
 
-ClientOptions detail::OwnClientOptions(const ServiceOptions& options) {
+ClientOptions detail::OwnClientOptions(const detail::LaunchOptions& options) {
   if (!options.hosted) return {.tls = options.tls};
   return {.tls = options.tls,
           .cluster = options.hosted->name(),

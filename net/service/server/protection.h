@@ -5,6 +5,7 @@
 #include <string>
 
 #include "net/address.h"
+#include "net/service/server/launch_options.h"
 #include "net/service/server/setup.h"
 #include "net/tls/tls.h"
 #include "quorate/options.h"
@@ -12,7 +13,8 @@
 namespace paxos::service {
 
 // The certificates that `options` name, if they are those of this server; null if it names none.
-Result<std::shared_ptr<net::Tls>> LoadTlsOf(const ServiceOptions& options, const Setup& setup);
+Result<std::shared_ptr<net::Tls>> LoadTlsOf(const detail::LaunchOptions& options,
+                                            const Setup& setup);
 // Whether the server may listen where it would.
 Status CheckAddresses(const ServiceOptions& options, const MemberInfo& self);
 
@@ -20,7 +22,7 @@ namespace detail {
 // `given` by an option, or else `known` to the members.
 Result<net::Address> ListenAddress(const std::string& given, const std::string& known);
 // What a server needs to call the others. The caller adds their addresses.
-ClientOptions OwnClientOptions(const ServiceOptions& options);
+ClientOptions OwnClientOptions(const detail::LaunchOptions& options);
 }  // namespace detail
 
 }  // namespace paxos::service

@@ -31,7 +31,7 @@ Callback RunningServer::Guarded(Callback callback) {
   };
 }
 
-RunningServer::RunningServer(ServiceMachine& machine, const ServiceOptions& options)
+RunningServer::RunningServer(ServiceMachine& machine, const LaunchOptions& options)
     : hosted_(options.hosted),
       threads_(machine, options, [this] { OnStopped(); }),
       log_(Guarded(InUtf8(options.log))),
@@ -49,7 +49,7 @@ RunningServer::~RunningServer() {
   });
 }
 
-Status RunningServer::Open(std::unique_ptr<ServiceMachine> machine, ServiceOptions options,
+Status RunningServer::Open(std::unique_ptr<ServiceMachine> machine, LaunchOptions options,
                            const Setup& setup) {
   options.log = log_;
   options.tuning.replica.program.build = BuildOf(*machine);
@@ -74,7 +74,7 @@ Status RunningServer::Open(std::unique_ptr<ServiceMachine> machine, ServiceOptio
   return opened.ok() ? callback_failure_ : opened;
 }
 
-Status RunningServer::OpenHere(const ServiceOptions& options, const Setup& setup) {
+Status RunningServer::OpenHere(const LaunchOptions& options, const Setup& setup) {
   if (Status same = machine_->Follow(history_); !same.ok()) return same;
   auto server = Server::Start(
       loop_.runtime(), options, setup, *machine_, [this](const Status& why) { End(why); },

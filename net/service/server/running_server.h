@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "net/service/admin/monitor_port.h"
+#include "net/service/server/launch_options.h"
 #include "net/service/server/server.h"
 #include "net/service/server/server_threads.h"
 #include "net/service/server/watched_machine.h"
@@ -17,13 +18,13 @@ namespace paxos::service::detail {
 class RunningServer final : private net::TurnHandler {
  public:
   // `options.log` is not null.
-  RunningServer(ServiceMachine& machine, const ServiceOptions& options);
+  RunningServer(ServiceMachine& machine, const LaunchOptions& options);
   ~RunningServer() override;
   RunningServer(const RunningServer&) = delete;
   RunningServer& operator=(const RunningServer&) = delete;
 
   // Takes that machine, replays the log, and opens the ports.
-  Status Open(std::unique_ptr<ServiceMachine> machine, ServiceOptions options, const Setup& setup);
+  Status Open(std::unique_ptr<ServiceMachine> machine, LaunchOptions options, const Setup& setup);
   // After Open, and before Start.
   [[nodiscard]] std::shared_ptr<NearPort> near_port() const { return server_->near_port(); }
   void Start(const Server::OnEnd& on_end);
@@ -44,7 +45,7 @@ class RunningServer final : private net::TurnHandler {
   // For a callback that other threads or destructors call, which could not pass an exception on.
   template <class Callback>
   Callback Guarded(Callback callback);
-  Status OpenHere(const ServiceOptions& options, const Setup& setup);
+  Status OpenHere(const LaunchOptions& options, const Setup& setup);
   Status OpenMonitor(const std::string& address);
   void OnStopped();
   void TearDown(const std::exception_ptr& thrown);

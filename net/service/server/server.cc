@@ -45,7 +45,8 @@ Result<std::string> AnswerAt(ServiceMachine& machine, const Levels& levels,
 
 }  // namespace
 
-Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const ServiceOptions& options,
+Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime,
+                                              const detail::LaunchOptions& options,
                                               const Setup& setup, ServiceMachine& machine,
                                               OnEnd on_end, detail::History* history,
                                               detail::ReplayProgress* replay) {
@@ -60,11 +61,11 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   const auto tls = LoadTlsOf(options, setup);
   if (!tls) return tls.error();
   ShellOptions shell = detail::ShellOptionsOf(options, setup, *tls, on_end);
-  shell.replay = replay;
-  if (options.hosted) options.hosted->Equip(shell);
+  detail::ShellParts parts{.replay = replay};
+  if (options.hosted) options.hosted->Equip(shell, parts);
   std::optional<net::detail::StartingPort> starting;  // [N2]
   if (!options.hosted) starting.emplace(shell.transport.listen, options.transport);
-  auto disk = Shell::OpenDisk(runtime, shell);
+  auto disk = Shell::OpenDisk(runtime, shell, parts);
   if (!disk) return disk.error();
   (*disk)->KeepFile("service");
   if (Status s = detail::OpenDatabase(machine, options.directory, options.log); !s.ok()) return s;
@@ -75,13 +76,15 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
     if (Status s = options.hosted->AttachToJournal(**disk); !s.ok()) return s;
   }
 
-  std::unique_ptr<Server> server(
-      new Server(runtime, options, shell, *std::move(disk), sessions, machine, std::move(on_end)));
+  std::unique_ptr<Server> server(new Server(runtime, options, shell, parts, *std::move(disk),
+                                            sessions, machine, std::move(on_end)));
   server->sessions_.KeepTerms(std::move(terms));
   if (Status s = server->Replay(history); !s.ok()) return s;
   server->apply_.Start(net::Slices{});
   starting.reset();
-  if (Status s = server->TakePart(setup, shell, detail::OwnClientOptions(options)); !s.ok())
+  if (Status s =
+          server->TakePart(setup, shell, parts.file_writer, detail::OwnClientOptions(options));
+      !s.ok())
     return s;
   const net::Address clients =
       *detail::ListenAddress(options.client_listen, setup.self.client_address);
@@ -104,7 +107,8 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
 
 Server::~Server() { lead_.WithdrawFence(); }
 
-Server::Server(net::Runtime& runtime, const ServiceOptions& options, const ShellOptions& shell,
+Server::Server(net::Runtime& runtime, const detail::LaunchOptions& options,
+               const ShellOptions& shell, const detail::ShellParts& parts,
                std::unique_ptr<storage::LevelDbStorage> disk, const SessionServerOptions& sessions,
                ServiceMachine& machine, OnEnd on_end)
     : runtime_(runtime),
@@ -114,7 +118,7 @@ Server::Server(net::Runtime& runtime, const ServiceOptions& options, const Shell
       stop_time_max_(sessions.stop_time_max),
       is_restored_founder_(detail::ReadAncestor(options.directory).has_value()),
       disk_(std::move(disk)),
-      shell_(runtime, shell, *disk_),
+      shell_(runtime, shell, *disk_, parts),
       sessions_(sessions, machine, *disk_, shell_.transport(), *this, &shell_.events()),
       apply_(sessions_, machine, sessions.machine_stall_max,
              std::bind_front(&Server::TellIfRoom, this)),
@@ -178,7 +182,7 @@ void Server::MakeWay(const std::function<void()>& then) {
 }
 
 // [N1]
-Status Server::TakePart(const Setup& setup, const ShellOptions& shell,
+Status Server::TakePart(const Setup& setup, const ShellOptions& shell, storage::Worker* file_writer,
                         const ClientOptions& asking) {
   const auto open = [this] { return loop_.OpenNetwork().Annotate("the address for servers"); };
   if (setup.has_joined() || setup.others.empty() || node().durable() > DurableAtFounding())
@@ -192,7 +196,7 @@ Status Server::TakePart(const Setup& setup, const ShellOptions& shell,
   });
   if (!begun) return begun.error();
   first_start_ = *std::move(begun);
-  first_start_->NoteIn(shell.directory, shell.file_writer);
+  first_start_->NoteIn(shell.directory, file_writer);
   first_start_->ExpectFirstState(detail::FirstStateOf(apply_.TryAccess().value().machine));
   return Status::Ok();
 }

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 
+#include "net/service/admin/replay_progress.h"
 #include "net/service/protocol.h"
 #include "net/service/server/assembly.h"
 #include "net/service/server/clean_stop.h"
@@ -13,6 +14,7 @@
 #include "net/service/server/database_watch.h"
 #include "net/service/server/first_start.h"
 #include "net/service/server/history.h"
+#include "net/service/server/launch_options.h"
 #include "net/service/server/lead_placement.h"
 #include "net/service/server/lead_reporter.h"
 #include "net/service/server/protection.h"
@@ -38,7 +40,8 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   // server, and the loop must not run again once the server is destroyed. `options.log` is not
   // null. A `history` is compared with the replay, saved, and shown to founders and joiners that
   // ask. It must outlive the server too.
-  static Result<std::unique_ptr<Server>> Start(net::Runtime& runtime, const ServiceOptions& options,
+  static Result<std::unique_ptr<Server>> Start(net::Runtime& runtime,
+                                               const detail::LaunchOptions& options,
                                                const Setup& setup, ServiceMachine& machine,
                                                OnEnd on_end, detail::History* history = nullptr,
                                                detail::ReplayProgress* replay = nullptr);
@@ -82,11 +85,12 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
     Server& server_;
   };
 
-  Server(net::Runtime& runtime, const ServiceOptions& options, const ShellOptions& shell,
-         std::unique_ptr<storage::LevelDbStorage> disk, const SessionServerOptions& sessions,
-         ServiceMachine& machine, OnEnd on_end);
+  Server(net::Runtime& runtime, const detail::LaunchOptions& options, const ShellOptions& shell,
+         const detail::ShellParts& parts, std::unique_ptr<storage::LevelDbStorage> disk,
+         const SessionServerOptions& sessions, ServiceMachine& machine, OnEnd on_end);
   Status Replay(detail::History* history);
-  Status TakePart(const Setup& setup, const ShellOptions& shell, const ClientOptions& asking);
+  Status TakePart(const Setup& setup, const ShellOptions& shell, storage::Worker* file_writer,
+                  const ClientOptions& asking);
   [[nodiscard]] PersistSeq DurableAtFounding() const;
   Instant EndTurn(Instant now);
   Instant TendMachine(Instant now, ServiceMachine& machine);

@@ -12,7 +12,7 @@
 namespace paxos::service::detail {
 namespace {
 
-bool NeedsOwnReactor(ServiceMachine& machine, const ServiceOptions& options) {
+bool NeedsOwnReactor(ServiceMachine& machine, const LaunchOptions& options) {
   if (!options.hosted) return options.io == nullptr;
   return machine.disk_state() != nullptr && !machine.disk_state()->MayChangeThreads();
 }
@@ -24,7 +24,7 @@ std::unique_ptr<storage::Worker> MakeWorker(bool has_own_reactor, HostedGroup* g
 
 }  // namespace
 
-ServerThreads::ServerThreads(ServiceMachine& machine, const ServiceOptions& options,
+ServerThreads::ServerThreads(ServiceMachine& machine, const LaunchOptions& options,
                              std::function<void()> at_stop)
     : has_own_reactor_(NeedsOwnReactor(machine, options)),
       has_errands_(options.has_standby_thread && (has_own_reactor_ || options.hosted)),

@@ -15,6 +15,7 @@
 #include <thread>
 
 #include "net/loop.h"
+#include "net/service/server/launch_options.h"
 #include "quorate/machine.h"
 #include "quorate/options.h"
 #include "storage/worker.h"
@@ -25,7 +26,7 @@ class ServerThreads {
  public:
   // `at_stop` is called after the last turn, without waiting for a slice. The group of `options`
   // must outlive it.
-  ServerThreads(ServiceMachine& machine, const ServiceOptions& options,
+  ServerThreads(ServiceMachine& machine, const LaunchOptions& options,
                 std::function<void()> at_stop);
 
   [[nodiscard]] net::detail::Loop& loop() { return loop_; }

@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "lockservice/guard/guard.h"
+#include "lockservice/guard/marks.h"
 #include "tests/storage/failing_file_system.h"
 #include "tests/storage/power_loss.h"
 #include "tests/storage/temp_directory.h"

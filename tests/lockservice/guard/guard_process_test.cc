@@ -1,5 +1,6 @@
 // `lockctl guard`: tokens that are none, files of others, and how it ends.
 #include "lockservice/guard/guard.h"
+#include "lockservice/guard/marks.h"
 #include "lockservice/token.h"
 #include "tests/lockservice/process_cluster.h"
 

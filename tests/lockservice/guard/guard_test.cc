@@ -13,6 +13,8 @@
 #include <system_error>
 #include <thread>
 
+#include "lockservice/guard/marks.h"
+
 namespace lockservice::guard_guard_test {
 namespace {
 

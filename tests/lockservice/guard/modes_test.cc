@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "lockservice/guard/guard.h"
+#include "lockservice/guard/marks.h"
 #include "test_paths.h"
 #include "tests/storage/temp_directory.h"
 #include "tests/storage/wrapped_file_system.h"

@@ -13,7 +13,7 @@ class SupervisorTest : public FleetTest {
   void MakeJoinersDirectory(char host, const std::string& replaces) {
     const std::string directory = HostOf(host).DirectoryOf("one");
     StopHost(host);
-    ASSERT_EQ(MessageOf(PrepareToJoin({.directory = directory},
+    ASSERT_EQ(MessageOf(PrepareToJoin(detail::LaunchOptions({.directory = directory}),
                                       {Server(host), ClientAddress('a'), replaces, "one"})),
               "no error");
   }

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <variant>
 
+#include "sim/judges/census.h"
+
 namespace paxos::sim::judges_bounds_test {
 namespace {
 

@@ -300,8 +300,7 @@ class JournalGapTest : public JournalTest {
     disk_.reset();
     StorageOptions options = SmallFiles();
     options.heals = true;
-    options.journal_share = &share_;
-    auto opened = OpenNode(first_, loop_.post(), breaking_, options);
+    auto opened = OpenNode(first_, loop_.post(), breaking_, options, {.journal_share = &share_});
     if (!opened) return opened.error();
     disk_ = *std::move(opened);
     state_ = *disk_->Recover();

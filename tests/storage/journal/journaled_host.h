@@ -37,11 +37,11 @@ struct JournaledHost {
   }
 
   Result<std::unique_ptr<LevelDbStorage>> Replay(const std::string& directory, const Post& post) {
-    StorageOptions given = SmallFiles();
+    detail::HostParts given;
     const auto share =
         content->shares.find(detail::ShareId{ReadIdentity(directory)->journal_share});
     if (share != content->shares.end()) given.journal_share = &share->second;
-    return OpenNode(directory, post, files, given);
+    return OpenNode(directory, post, files, SmallFiles(), given);
   }
 
   FileSystem& files;

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "storage/contract/contract.h"
+#include "storage/log/keys.h"
 #include "storage/log/leveldb_terms.h"
 #include "tests/storage/leveldb_disk.h"
 
