@@ -62,7 +62,8 @@ include(cmake/headers.cmake)
 
 # quorate_library(<name> [WITHOUT <room>...] [API <header>...] [FRONT <name>...] LINK <target>...): the library of
 # the current folder. It is made of every .cc and .h there and in its rooms (subfolders), except those named behind
-# WITHOUT. With API, only those headers are installed. FRONT names its headers in quorate/.
+# WITHOUT. With API, only those headers are offered to users and compiled alone. FRONT names its headers in quorate/.
+# Of its headers, those are installed that cmake/public_headers.cmake finds.
 # A header includes as "<folder>/<room>/<name>.h".
 function(quorate_library folder)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "WITHOUT;API;FRONT;LINK")
@@ -86,7 +87,7 @@ function(quorate_library folder)
   list(TRANSFORM arg_FRONT REPLACE ".+" "${PROJECT_SOURCE_DIR}/quorate/\\0.h")
   list(APPEND headers ${arg_FRONT})
   string(REPLACE "${PROJECT_SOURCE_DIR}/" "" paths "${headers}")
-  quorate_offer_headers(quorate_${folder} ${PROJECT_SOURCE_DIR} ${paths})
+  quorate_offer_headers(quorate_${folder} ${paths})
   list(TRANSFORM sources REPLACE "\\.cc$" ".h" OUTPUT_VARIABLE compiled_headers)
   list(REMOVE_ITEM headers ${compiled_headers})
   if(PROJECT_IS_TOP_LEVEL AND headers)

@@ -1,5 +1,5 @@
-# quorate_copy_headers(<from> <to> <path>...): copies headers for a user's program. This file is also read when
-# the project is installed.
+# quorate_copy_headers(<from> <to> <path>...): copies those of these headers that are public, for a user's program.
+# This file is also read when the project is installed.
 #
 # In the tree, a header includes "storage/storage_options.h". If a user's program had a file of that name, the
 # compiler would take that one. So the copies include each other by relative paths, which come before all others.
@@ -8,9 +8,14 @@
 #   <to>/net/service/shell.h         the library's own parts
 #   <to>/parts/net -> ../net         is searched too, for programs that include "net/service/shell.h". If <to>
 #                                    itself were, our client.h could hide a user's.
+include(${CMAKE_CURRENT_LIST_DIR}/public_headers.cmake)
 function(quorate_copy_headers from to)
+  quorate_public_headers(public "${from}")
   set(files "")
   foreach(path IN LISTS ARGN)
+    if(NOT path IN_LIST public)
+      continue()
+    endif()
     file(READ "${from}/${path}" text)
     string(REGEX REPLACE "^quorate/" "" path "${path}")
     string(REGEX REPLACE "[^/]+$" "" up "${path}")

@@ -67,7 +67,7 @@ install(EXPORT quorate NAMESPACE quorate:: FILE quorate-targets.cmake
 
 # It is all in headers, and needs only the component paxos. Whoever uses it brings GoogleTest.
 file(GLOB_RECURSE contract CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} storage/contract/*.h)
-quorate_install_headers(${PROJECT_SOURCE_DIR} ${contract} storage/post.h)
+quorate_install_headers(${contract} storage/post.h)
 
 # ---- licence, manual, examples and service, where Debian has them --------------------------------
 

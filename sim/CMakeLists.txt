@@ -3,7 +3,7 @@
 quorate_library(sim WITHOUT locks paxsim real examples FRONT sim
   LINK quorate::paxos Boost::serialization Boost::json)
 # quorate/sim.h declares both simulators.
-quorate_offer_headers(quorate_sim ${PROJECT_SOURCE_DIR} sim/real/real_servers.h)
+quorate_offer_headers(quorate_sim sim/real/real_servers.h)
 # tools/command_line.cc needs these headers; whoever uses the library does not.
 target_include_directories(quorate_sim SYSTEM PRIVATE
   $<TARGET_PROPERTY:CLI11::CLI11,INTERFACE_INCLUDE_DIRECTORIES>)

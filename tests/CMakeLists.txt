@@ -538,14 +538,14 @@ add_test(NAME EmbedTest.AgainstTheInstalledPackage
     --test-command ${CMAKE_CTEST_COMMAND} --output-on-failure)
 set_tests_properties(EmbedTest.Installs PROPERTIES
   LABELS install FIXTURES_SETUP installed)
-add_test(NAME EmbedTest.TheHeadersOfTheManualCompile
+add_test(NAME EmbedTest.TheHeadersOfTheManualCompileAndAtMost380AreInstalled
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/headers_test ${prefix})
 add_test(NAME EmbedTest.AMistakeInATypedMachineGivesOneClearError
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/typed_errors_test ${prefix})
-set_tests_properties(EmbedTest.AgainstTheInstalledPackage EmbedTest.TheHeadersOfTheManualCompile
+set_tests_properties(EmbedTest.AgainstTheInstalledPackage EmbedTest.TheHeadersOfTheManualCompileAndAtMost380AreInstalled
   EmbedTest.AMistakeInATypedMachineGivesOneClearError PROPERTIES
   LABELS install FIXTURES_REQUIRED installed ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}")
-set_property(TEST EmbedTest.Installs EmbedTest.TheHeadersOfTheManualCompile APPEND PROPERTY LABELS promises)
+set_property(TEST EmbedTest.Installs EmbedTest.TheHeadersOfTheManualCompileAndAtMost380AreInstalled APPEND PROPERTY LABELS promises)
 if(TARGET realsim)
   add_test(NAME EmbedTest.TheReadmeAndTheGuideRunAsTheyAreWritten
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/readme_program_test ${prefix})

@@ -1,4 +1,5 @@
-// The headers that docs/embed/api.md and the README of release 0.6 name.
+// The headers that the manual of release 0.6 names for programs, and those of the types that their
+// functions take. The examples have the storage's contract.
 #include "lockservice/client/async_io.h"
 #include "lockservice/client/client.h"
 #include "lockservice/client/client_io.h"
@@ -26,7 +27,10 @@
 #include "net/service/log.h"
 #include "net/service/shell.h"
 #include "net/service/survey.h"
+#include "net/slices.h"
 #include "net/tcp_transport.h"
+#include "net/tls/tls.h"
+#include "net/turn_watch.h"
 #include "paxos/codec/archive.h"
 #include "paxos/compare/comparison.h"
 #include "paxos/disk_state.h"
@@ -65,11 +69,15 @@
 #include "quorate/transport.h"
 #include "quorate/typed.h"
 #include "quorate/version.h"
+#include "sim/audit/audit.h"
+#include "sim/clients/workload_with_clients.h"
+#include "sim/history/call_history.h"
 #include "sim/machine/machine.h"
 #include "sim/program.h"
 #include "sim/real/real_servers.h"
 #include "sim/simulation.h"
 #include "sim/tools/command_line.h"
+#include "sim/tools/picture.h"
 #include "sim/tools/workloads.h"
 #include "sim/world/cluster.h"
 #include "storage/data_directory.h"

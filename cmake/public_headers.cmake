@@ -1,0 +1,47 @@
+# quorate_public_headers(<variable> <tree>): the headers that a user's program gets, relative to <tree>. They are
+# those in quorate/, those that the manual's pages for C++ programmers name, those that the examples and the frozen
+# programs of the latest release include, and all that these include in turn. So a header becomes public when the
+# manual names it with its whole path. This file is also read when the project is installed.
+function(quorate_public_headers variable tree)
+  get_property(public GLOBAL PROPERTY quorate_public_headers)
+  if(public)
+    set(${variable} ${public} PARENT_SCOPE)
+    return()
+  endif()
+
+  set(top "(quorate|paxos|storage|net|lockservice|sim)")
+  file(GLOB waiting RELATIVE "${tree}" "${tree}/quorate/*.h")
+  file(GLOB pages "${tree}/docs/embed/*.md" "${tree}/docs/locks/cpp.md")
+  foreach(page IN LISTS pages)
+    file(READ "${page}" text)
+    # A folder stands for its headers only at the start of a table's row, as in the API reference.
+    string(REGEX MATCHALL "`${top}/[a-z0-9_/]+\\.h`|\n\\| `${top}/[a-z0-9_/]+/`" names "${text}")
+    list(TRANSFORM names REPLACE "[\n| `]" "")
+    list(TRANSFORM names REPLACE "/$" "/*.h")
+    foreach(name IN LISTS names)
+      file(GLOB found RELATIVE "${tree}" "${tree}/${name}")
+      list(APPEND waiting ${found})
+    endforeach()
+  endforeach()
+  foreach(folder IN ITEMS net/service/examples storage/examples sim/examples tests/embed/released)
+    file(GLOB_RECURSE programs RELATIVE "${tree}" "${tree}/${folder}/*.cc" "${tree}/${folder}/*.h")
+    list(APPEND waiting ${programs})
+  endforeach()
+  file(GLOB programs RELATIVE "${tree}"
+    "${tree}/tests/embed/embed.cc" "${tree}/tests/embed/members.cc" "${tree}/tests/embed/sessions.cc")
+  list(APPEND waiting ${programs})
+
+  set(public "")
+  while(NOT "${waiting}" STREQUAL "")
+    list(POP_FRONT waiting file)
+    if(NOT file IN_LIST public)
+      list(APPEND public ${file})
+      file(STRINGS "${tree}/${file}" includes REGEX "^#include [\"<]${top}/" ENCODING UTF-8)
+      list(TRANSFORM includes REPLACE "^#include [\"<]([^\">]+).*" "\\1")
+      list(APPEND waiting ${includes})
+    endif()
+  endwhile()
+  list(FILTER public EXCLUDE REGEX "^tests/|/examples/")
+  set_property(GLOBAL PROPERTY quorate_public_headers ${public})
+  set(${variable} ${public} PARENT_SCOPE)
+endfunction()
