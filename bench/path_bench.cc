@@ -36,11 +36,11 @@ constexpr unsigned kOwnIdBits = 40;  // the upper bits of a request's id say who
 
 // Takes all frames out of `wire`.
 template <class T, class Each>
-void ForEachFrame(std::string& wire, Each each) {
+void ForEachFrame(std::string& wire, Each each, unsigned version = paxos::kFormatVersion) {
   const paxos::FrameReader reader{paxos::FrameLimits{}};
   std::size_t size = 0;
   for (std::string_view rest = wire; !rest.empty(); rest.remove_prefix(size))
-    each(*paxos::Decode<T>((*reader.Next(rest, &size))->payload));
+    each(*paxos::Decode<T>((*reader.Next(rest, &size))->payload, version));
   wire.clear();
 }
 
@@ -126,12 +126,15 @@ class Clients {
   }
 
   [[gnu::noinline]] void RunClients(Instant now) {
-    ForEachFrame<lockservice::Response>(servers_.responses, [&](lockservice::Response&& response) {
-      const std::uint64_t number = response.id.value() >> kOwnIdBits;
-      response.id = lockservice::RequestId(response.id.value() - (number << kOwnIdBits));
-      all_[number].client->OnResponse(now, all_[number].link, response);
-      CarryOut(now, number);
-    });
+    ForEachFrame<lockservice::Response>(
+        servers_.responses,
+        [&](lockservice::Response&& response) {
+          const std::uint64_t number = response.id.value() >> kOwnIdBits;
+          response.id = lockservice::RequestId(response.id.value() - (number << kOwnIdBits));
+          all_[number].client->OnResponse(now, all_[number].link, response);
+          CarryOut(now, number);
+        },
+        lockservice::VersionFor(lockservice::kClientLevel));
   }
 
   std::uint64_t operations = 0;

@@ -12,7 +12,8 @@
 //     | Read{Query}             ->  quorum read (R1)
 //
 // The group of a request's frame is what its client understands (kClientLevel), that of a response
-// how it is encoded. Released clients and servers send 0 and look at neither.
+// how it is encoded. A server's hello has its kClientLevel in Levels::machine. Neither side serves
+// the other below kClientFloor, so a request that is newer than the floor must check that hello.
 //
 // A server that does not lead answers NotLeader with a hint; the client goes there and asks again
 // with the same (session, seq) (rule X1).
@@ -80,8 +81,7 @@ struct StatusRequest {
 };
 
 // Says who sends the requests that follow on this connection (docs/operate/security.md). It comes
-// first, at most once, and gets no answer: if the token is wrong, those requests are refused. A
-// server that can read it says so in its hello, where Levels::machine is its kClientLevel.
+// first, at most once, and gets no answer: if the token is wrong, those requests are refused.
 struct LoginRequest : StatusRequest {
   static constexpr const char* kName = "Login";
   std::string token{};  // a secret: never log it
@@ -123,8 +123,7 @@ struct LocalReadRequest : StaleReadRequest {
 };
 
 // Says which process sends the calls that follow on this connection, for the origins of its
-// sessions (objects/origin.h). It gets no answer, and counts only before the first call. A server
-// that can read it says kOriginsClientLevel in its hello.
+// sessions (objects/origin.h). It gets no answer, and counts only before the first call.
 struct IntroduceRequest : StatusRequest {
   static constexpr const char* kName = "Introduce";
   std::string program{};
@@ -231,9 +230,9 @@ struct StatusResult {
       true;  // false: the client may not administer, so `promised` and all behind it are 0
   std::string http_url{};  // "http://10.0.0.1:7280"; empty: it has no such door. It is no detail
   std::string redis_address{};  // "10.0.0.1:6379"; likewise
-  // None from a server of release 0.4 or earlier. Its reason and next step are details.
+  // Its reason and next step are details.
   std::optional<paxos::ServerVerdict> verdict{};
-  // All that any server tells of itself. None without details, and from release 0.5 or earlier.
+  // All that any server tells of itself. None without details.
   std::optional<paxos::NodeStatus> whole{};
   friend bool operator==(const StatusResult&, const StatusResult&) = default;
 };

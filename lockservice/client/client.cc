@@ -193,7 +193,6 @@ CallId Client::ReadLocal(Instant now, Query query, LocalReadOptions options,
   if (auto* events = std::get_if<ReadEvents>(&query)) events->wait = {};
   const RequestBody request = LocalReadRequest{{{std::move(query)}}, *options.max_age};
   const CallId id = calls_.Ask(now, paxos::Encode(request), timeout);
-  bounded_reads_.insert(id);
   Advance(now);
   return id;
 }
@@ -415,11 +414,7 @@ void Client::NoteAnsweringCluster() {
   answered_by_ = instance();
 }
 
-// An older server is asked a linearizable read in place of one with a greatest age (level_gate.h).
 void Client::Complete(const paxos::EndedCall& call, CallResult&& result) {
-  if (!bounded_reads_.empty() && bounded_reads_.erase(call.call) > 0 &&
-      std::holds_alternative<ReadResult>(result))
-    result = StaleResult{std::get<ReadResult>(std::move(result)), Duration{0}};
   if (call.audience == paxos::Audience::kUser) done_.push_back({call.call, std::move(result)});
 }
 

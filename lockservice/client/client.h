@@ -23,7 +23,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -132,8 +131,8 @@ class Client {
               std::optional<paxos::Duration> timeout = std::nullopt);
   // Any operation of objects/operation.h. At its `timeout` or by Cancel, a Take, also that of a
   // lease, is withdrawn as an acquire is (S14); the others complete as kUnreachable and go on. What
-  // a call turns out to have taken after it has completed with an error is given back. While a
-  // server is too old for the operation, it completes as kOverloaded with the message kNotUpgraded.
+  // a call turns out to have taken after it has completed with an error is given back. While the
+  // log's level is too low for it, the call completes as kOverloaded with the message kNotUpgraded.
   //
   // Holds() knows only of Acquire. A Take is surely held from Taken until its Give is called,
   // whenever the session is safe.
@@ -245,7 +244,6 @@ class Client {
   // decoded and checked as any other.
   std::vector<std::pair<CallId, detail::Burden>> valid_calls_;
   std::optional<paxos::Instant> batched_at_;  // of the last CallInBatch, unless it is sent
-  std::set<CallId> bounded_reads_;            // the pending local reads that have a greatest age
   std::string why_session_is_forbidden_;      // empty: it is not
   paxos::InstanceId answered_by_{};
   std::uint64_t cluster_changes_ = 0;

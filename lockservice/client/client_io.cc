@@ -95,7 +95,7 @@ void ClientLoop::CarryOut(ClientOutput output) {
   }
   if (output.connect) StartDial(*output.connect);
   if (connection_->is_connected()) {
-    Send(gate_.Admit(std::move(output.send)));
+    Send(output.send);
   } else if (refusal_) {
     for (const Request& request : output.send)
       client_.OnResponse(Now(), link_.link, {request.id, Forbid(request.body, *refusal_)});
@@ -182,10 +182,9 @@ paxos::net::detail::ClientProtocol ClientLoop::ProtocolAt(const std::string& end
 Status ClientLoop::OnConnected(Connection& connection, const Hello& theirs) {
   forbidding_.clear();
   was_connected_ = true;
-  gate_ = {};
-  if (theirs.levels.machine >= kBatchesClientLevel) connection.SendBatches();
-  may_introduce_ = theirs.levels.machine >= kOriginsClientLevel;
-  may_ask_for_members_ = theirs.levels.machine >= kMembersClientLevel;
+  connection.SendBatches();
+  may_introduce_ = true;
+  may_ask_for_members_ = true;
   if (std::exchange(cluster_, theirs.cluster) != theirs.cluster) members_version_ = 0;
   client_.OnConnectedWithTies(Now(), link_.link);
   return Status::Ok();
@@ -218,11 +217,7 @@ Status ClientLoop::OnFrame(const Frame& frame) {
     if (const auto* got = std::get_if<MembersResult>(&response->body)) OnMembers(got->members);
     return Status::Ok();
   }
-  AllowForSlowClock(*response, frame.group);
   client_.OnResponse(Now(), link_.link, *response);
-  const LevelGate::Opened opened = gate_.OnResponse(*response, frame.group);
-  Send(opened.send);
-  for (const Response& answer : opened.answers) client_.OnResponse(Now(), link_.link, answer);
   return Status::Ok();
 }
 

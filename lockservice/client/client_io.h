@@ -16,7 +16,6 @@
 
 #include "lockservice/client/client.h"
 #include "lockservice/client/identity_io.h"
-#include "lockservice/client/level_gate.h"
 #include "lockservice/client/near_server.h"
 #include "net/runtime.h"
 #include "net/server_connection.h"
@@ -89,7 +88,6 @@ class ClientLoop final : private paxos::net::TurnHandler,
   ClientIdentity identity_;
   Connect link_{};  // the newest attempt
   const std::unique_ptr<paxos::net::detail::LeaderConnection> connection_;
-  LevelGate gate_;  // of that connection
   detail::NearServer* near_server_ = nullptr;
   std::unique_ptr<detail::NearServer::Port> near_port_;  // in place of that connection
   bool has_sent_near_ = false;                           // in this turn

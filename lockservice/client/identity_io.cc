@@ -42,11 +42,14 @@ void SetTls(const ClientIdentity& identity, paxos::net::DialOptions& options) {
   options.falls_back_to_plain = identity.falls_back_to_plain;
 }
 
-// An older server has no rules, and would close the connection.
 paxos::Status ShowToken(const ClientIdentity& identity, paxos::net::Connection& connection,
                         const paxos::net::Hello& theirs) {
-  if (identity.token.empty() || theirs.levels.machine < kLeasesClientLevel)
-    return paxos::Status::Ok();
+  if (theirs.levels.machine < kClientFloor) {  // [U1]
+    return {paxos::ErrorCode::kNotPermitted,
+            "the server is older than release 0.6, which this client needs; upgrade lockd, or use "
+            "a client of the server's release"};
+  }
+  if (identity.token.empty()) return paxos::Status::Ok();
   const auto remote = paxos::net::ParseAddress(connection.remote());
   const bool is_near = remote.has_value() && paxos::net::IsLoopback(*remote);
   if (!is_near && !connection.is_encrypted()) {

@@ -49,7 +49,8 @@ paxos::Result<ClientIdentity> ReadIdentity(const IdentityFiles& files);
 // ---- for whoever dials a server by itself
 
 void SetTls(const ClientIdentity& identity, paxos::net::DialOptions& options);
-// Sends the token, if there is one, on a new connection. kNotPermitted: others could read it there.
+// Sends the token, if there is one, on a new connection. kNotPermitted: others could read it there,
+// or the server is older than release 0.6.
 paxos::Status ShowToken(const ClientIdentity& identity, paxos::net::Connection& connection,
                         const paxos::net::Hello& theirs);
 

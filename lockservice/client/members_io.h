@@ -9,7 +9,7 @@
 // One endpoint that answers is enough, since it names the other members.
 //
 // Errors: kUnavailable, no server or no leader answered within the patience. kForeign, the servers
-// run a version whose members cannot change. kNotPermitted. kInvalidArgument, a name or an address
+// are older than release 0.6. kNotPermitted. kInvalidArgument, a name or an address
 // that no member may have. kTimeout, the time is over or the call was interrupted.
 #pragma once
 

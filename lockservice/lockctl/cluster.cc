@@ -126,19 +126,15 @@ CallId Cluster::StartRead(const Query& query) {
                                : client().Read(Now(), query, settings_.patience);
 }
 
-std::optional<ReadResult> Cluster::Read(const Query& query, int* exit_code) {
-  return AnswerIn(OnceUpgraded([&] { return StartRead(query); }), exit_code);
-}
-
-std::optional<ReadResult> Cluster::ReadOrElse(const Query& query, const Query& older,
-                                              int* exit_code, IfForbidden if_forbidden) {
-  const auto result = Wait(StartRead(query));
+std::optional<ReadResult> Cluster::Read(const Query& query, int* exit_code,
+                                        IfForbidden if_forbidden) {
+  const auto result = OnceUpgraded([&] { return StartRead(query); });
   const auto* error = result ? std::get_if<CallError>(&*result) : nullptr;
   if (error != nullptr && IsForbidden(*error) && if_forbidden == IfForbidden::kSayNothing) {
     *exit_code = static_cast<int>(ExitCode::kNotPermitted);
     return std::nullopt;
   }
-  return IsNotUpgraded(result) ? Read(older, exit_code) : AnswerIn(result, exit_code);
+  return AnswerIn(result, exit_code);
 }
 
 std::optional<ReadResult> Cluster::AnswerIn(const std::optional<CallResult>& result,

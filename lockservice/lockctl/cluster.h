@@ -54,10 +54,8 @@ class Cluster final : private ClientEvents {
   // A session of its own; false if there is none, having said why (`exit_code` then).
   bool Open(std::chrono::milliseconds ttl, std::chrono::milliseconds patience, int* exit_code);
   // An answer to a query, stale if the settings say so; none as above.
-  std::optional<ReadResult> Read(const Query& query, int* exit_code);
-  // The same, but servers that are too old for `query` are asked `older`.
-  std::optional<ReadResult> ReadOrElse(const Query& query, const Query& older, int* exit_code,
-                                       IfForbidden if_forbidden = IfForbidden::kExplain);
+  std::optional<ReadResult> Read(const Query& query, int* exit_code,
+                                 IfForbidden if_forbidden = IfForbidden::kExplain);
   // One linearizable read, without a word.
   std::optional<CallResult> Peek(Query query, paxos::Duration at_most);
   // An operation that waits in no queue.

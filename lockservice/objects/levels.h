@@ -49,21 +49,17 @@ constexpr std::uint32_t ClientLevelFor(std::uint32_t machine) {
 }
 }  // namespace detail
 
-inline constexpr std::uint32_t kObjectsClientLevel = detail::ClientLevelFor(kObjectsLevel);
-inline constexpr std::uint32_t kLeasesClientLevel = detail::ClientLevelFor(kLeasesLevel);
-inline constexpr std::uint32_t kMembersClientLevel = 4;
-inline constexpr std::uint32_t kLocalReadsClientLevel = 5;
 inline constexpr std::uint32_t kRenewalsClientLevel = detail::ClientLevelFor(kRenewalsLevel);
 inline constexpr std::uint32_t kOriginsClientLevel = detail::ClientLevelFor(kOriginsLevel);
 inline constexpr std::uint32_t kKeysClientLevel = detail::ClientLevelFor(kKeysLevel);
 inline constexpr std::uint32_t kHoldersClientLevel = detail::ClientLevelFor(kHoldersLevel);
-inline constexpr std::uint32_t kContendersClientLevel = detail::ClientLevelFor(kContendersLevel);
 inline constexpr std::uint32_t kVerdictClientLevel = 10;
 inline constexpr std::uint32_t kTiesClientLevel = 10;
-inline constexpr std::uint32_t kBatchesClientLevel = 10;
 inline constexpr std::uint32_t kTakeoversClientLevel = detail::ClientLevelFor(kTakeoversLevel);
 inline constexpr std::uint32_t kReasonsClientLevel = 11;
 // The highest client level that this version understands.
 inline constexpr std::uint32_t kClientLevel = kReasonsClientLevel;
+// That of release 0.6. Servers refuse older clients, and clients refuse older servers.
+inline constexpr std::uint32_t kClientFloor = kReasonsClientLevel;
 
 }  // namespace lockservice

@@ -12,7 +12,6 @@
 #include "lockservice/server/clearance.h"
 #include "lockservice/server/inventory.h"
 #include "lockservice/server/log_share.h"
-#include "lockservice/server/older_clients.h"
 #include "paxos/codec/archive.h"
 #include "paxos/core/first_index.h"
 #include "paxos/health.h"
@@ -152,7 +151,7 @@ std::vector<AddressedResponse> Server::TakeResponses() {
   for (const OutgoingResponse& outgoing : TakeOutgoing()) {
     std::string bytes;
     outgoing.AppendTo(&bytes);
-    responses.push_back({outgoing.to, *paxos::Decode<Response>(bytes)});
+    responses.push_back({outgoing.to, *paxos::Decode<Response>(bytes, VersionFor(kClientLevel))});
   }
   return responses;
 }
@@ -160,11 +159,8 @@ std::vector<AddressedResponse> Server::TakeResponses() {
 // As Response is described: its id, then its body.
 void OutgoingResponse::AppendTo(std::string* out, std::uint32_t level) const {
   paxos::EncodeTo(id, out);
-  if (const auto* own = std::get_if<ResponseBody>(&body)) {
-    const std::optional<ResponseBody> older = detail::ForOlderClient(*own, level);
-    paxos::BinaryWriter(out, VersionFor(level)).Write(older ? *older : *own);
-    return;
-  }
+  if (const auto* own = std::get_if<ResponseBody>(&body))
+    return paxos::BinaryWriter(out, VersionFor(level)).Write(*own);
   const auto& answer = std::get<paxos::ServerAnswer>(body);
   if (const auto* refused = std::get_if<Refused>(&answer))
     return paxos::BinaryWriter(out, VersionFor(level)).Write(ResponseBody(*refused));

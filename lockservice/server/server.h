@@ -76,7 +76,7 @@ struct OutgoingResponse {
   std::variant<ResponseBody, paxos::ServerAnswer> body{};
 
   // The bytes of the Response, for a client that understands `level`.
-  void AppendTo(std::string* out, std::uint32_t level = 0) const;
+  void AppendTo(std::string* out, std::uint32_t level = kClientLevel) const;
 };
 
 class Server final : private paxos::SessionServerEvents {

@@ -20,6 +20,10 @@ using paxos::net::Hello;
 
 namespace {
 
+constexpr std::string_view kClientIsTooOld =
+    "this client is older than release 0.6, which this server needs; upgrade lockctl, or build the "
+    "program with a newer library";
+
 // What a client may send: requests, and no larger than the largest honest one.
 FrameLimits RequestLimits() {
   FrameLimits limits;
@@ -72,6 +76,14 @@ class ServerLoop::ClientPort final : public paxos::net::detail::ClientListener::
     if (is_of_server && !detail::SplitReason(breaking.reason).breaker.empty()) return;
     const std::string user = caller_ && !is_of_server ? caller_->user() : "";
     detail::SignReason(breaking.reason, {connection().remote(), user});
+  }
+
+  // [U1] A closed connection would make an old client try the next server for ever. All releases
+  // report a refusal at once, and those after 0.1 end their session for this one.
+  bool RefuseIfTooOld(const Request& request) {
+    if (level_ >= kClientFloor) return false;
+    Send({id(), request.id, ResponseBody(lockservice::Forbid(request.body, kClientIsTooOld))});
+    return true;
   }
 
   // Whoever asks for more than it reads is told to come back, before it is cut off.
@@ -253,6 +265,7 @@ Status ServerLoop::OnRequest(ClientPort& from, std::string_view payload) {
     from.Introduce(std::move(*process));
     return Status::Ok();
   }
+  if (from.RefuseIfTooOld(*request)) return Status::Ok();
   // The reads and calls of a turn share one reading of the clocks, which would be 4 % of the cost
   // of each. It only decides when a read is given up: entries get their time at the end of the
   // turn.

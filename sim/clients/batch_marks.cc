@@ -17,8 +17,6 @@ constexpr auto kLockBatchMarks = std::to_array<NamedMark<BatchMark>>({
      {"lock-batch-failed-over", "a batch is partly done, and the rest goes to another server"}},
     {BatchMark::kRegrouped,
      {"lock-batch-regrouped", "a batch's call is repeated in another batch"}},
-    {BatchMark::kOlderServer,
-     {"lock-batch-older-server", "a batch's call is repeated alone, at an older server (U1)"}},
     {BatchMark::kSharedRead,
      {"lock-batch-shared-read", "a follower's reads share one question to the leader (R1)"}},
     {BatchMark::kFullLog, {"lock-batch-full-log", "a full log refuses a later call of a batch"}},

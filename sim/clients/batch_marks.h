@@ -18,7 +18,6 @@ enum class BatchMark : std::uint8_t {
   kSliced,
   kFailedOver,
   kRegrouped,
-  kOlderServer,
   kSharedRead,
   kFullLog,  // only for the lock service
 };

@@ -17,9 +17,8 @@ void MarkSharedReads(Cluster& cluster, MarkSet& marks) {
 
 void ClientBatches::OnConnected(SocketId socket, NodeId server) {
   server_ = server;
-  is_server_older_ = !cluster_.host(server).RunsNewest();
   newest_.reset();
-  if (is_on_ && !is_server_older_) cluster_.sockets().SendBatches(socket);
+  if (is_on_) cluster_.sockets().SendBatches(socket);
 }
 
 // ---- requests -------------------------------------------------------------------------------
@@ -29,10 +28,9 @@ void ClientBatches::OnCall(RequestId id, const CallKey& key) {
   SentCall& call = calls_[id];
   const bool was_batched = call.batch && call.batch->calls > 1;
   const std::uint64_t came_from = was_batched ? call.batch->sent_in : 0;
-  if (!newest_ || newest_->sent_in != event || is_server_older_)
+  if (!newest_ || newest_->sent_in != event)
     newest_ = std::make_shared<Batch>(Batch{event, server_, 0, came_from});
   HitIf(came_from != newest_->first_came_from, BatchMark::kRegrouped);
-  HitIf(was_batched && !call.waits && is_server_older_, BatchMark::kOlderServer);
   if (was_batched && !call.waits && call.batch->server != server_)
     HitOncePartlyDone(*call.batch, BatchMark::kFailedOver);
   call = {.key = key, .batch = newest_, .is_first = newest_->calls == 0};

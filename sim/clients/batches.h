@@ -1,6 +1,6 @@
 // The class `batches`, at one process of a client with sessions. Its requests of one turn travel
-// together, unless the server is of an older version. This follows each batch to hit the marks, and
-// aims faults at its server. Without the class it does nothing.
+// together. This follows each batch to hit the marks, and aims faults at its server. Without the
+// class it does nothing.
 //
 // A simulated batch has no frame around it and no limit on its size. What a native lock client
 // wants to send is collected after each response of a batch. Only a gateway gets the whole batch
@@ -79,7 +79,6 @@ class ClientBatches {
   MarkSet& marks_;
   const bool is_on_ = cluster_.swarm().classes.Has(FaultClass::kBatches);
   NodeId server_{};
-  bool is_server_older_ = false;
   std::shared_ptr<Batch> newest_;
   Calls calls_;  // that have no reply yet
 };

@@ -101,7 +101,8 @@ void LockClient::OnLinkUp(Instant now, LinkId link) {
 }
 
 void LockClient::OnMessage(const Line& from, const std::string& bytes) {
-  const auto response = Decode<lockservice::Response>(bytes);
+  const auto response =
+      Decode<lockservice::Response>(bytes, lockservice::VersionFor(lockservice::kClientLevel));
   PAXOS_CHECK("CODEC", response.has_value(), from.socket, bytes);
   if (const std::uint64_t draw = cluster().queue().events_run(); draw % kMessagesPerDamage == 0)
     PAXOS_CHECK("CODEC", IsReadOrRefused(*response, draw), from.socket, bytes);

@@ -228,12 +228,12 @@ void LockJudge::OnRenewed(SessionId session, const lockservice::RequestBody& req
 }
 
 void LockJudge::OnAnswered(const lockservice::RequestBody& request, Time received,
-                           const lockservice::ResponseBody& answer, std::uint32_t level) {
+                           const lockservice::ResponseBody& answer) {
   for (LockSpectator* each : spectators_) each->OnAnswer(request, answer);
   if (const auto* read = std::get_if<lockservice::ReadResult>(&answer))
-    CheckWhole(std::get<lockservice::ReadRequest>(request).query, *read, level);
+    CheckWhole(std::get<lockservice::ReadRequest>(request).query, *read);
   if (const auto* stale = std::get_if<lockservice::StaleResult>(&answer))
-    OnLocalResult(request, received, *stale, level);
+    OnLocalResult(request, received, *stale);
   const auto renewal = RenewalOf(request);
   const auto* call = renewal ? std::get_if<LockSpec::Call>(&*renewal) : nullptr;
   if (call != nullptr && std::holds_alternative<lockservice::Waiting>(answer))
@@ -395,27 +395,26 @@ void LockJudge::Check(CommandIndex index, const lockservice::GetSession& get,
 
 // Down to the last field, where the specification is at the same command. Answers that do not fit
 // a frame are cut; no simulated state is that large.
-void LockJudge::CheckWhole(const lockservice::Query& query, const lockservice::ReadResult& result,
-                           std::uint32_t level) const {
+void LockJudge::CheckWhole(const lockservice::Query& query,
+                           const lockservice::ReadResult& result) const {
   if (const auto* read = std::get_if<lockservice::ReadEvents>(&query)) {
-    CheckPage(*read, result, level);
+    CheckPage(*read, result);
     if (read->wait.count() > 0) return;  // it may have kept up with what is forgotten by now
   }
   if (result.index != current_) return;
-  const lockservice::QueryReply expected = AnswerBy(spec_, query, level);
+  const lockservice::QueryReply expected = AnswerBy(spec_, query);
   PAXOS_CHECK("INV-20", result.reply == expected, result.index, query, result.reply, expected);
 }
 
 // [INV-19] From whichever server, at whichever index: pages that follow each other have every event
 // once and in order, or say that some are forgotten.
 void LockJudge::CheckPage(const lockservice::ReadEvents& read,
-                          const lockservice::ReadResult& result, std::uint32_t level) const {
+                          const lockservice::ReadResult& result) const {
   const auto& page = std::get<lockservice::EventPage>(result.reply);
   const LockSpec& locks = spec_.locks();
   const auto newest = std::max(read.after, lockservice::EndOf(result.index));
   PAXOS_CHECK("INV-19", read.after <= page.through && page.through <= newest, read, result);
   std::vector<lockservice::Event> owed = EventsFor(locks, read, page.through);
-  for (lockservice::Event& event : owed) event.mode = ModeAtLevel(event.mode, level);
   if (page.compacted) {
     PAXOS_CHECK("INV-19",
                 locks.PositionMeantBy(read.after) < locks.events().forgotten() &&
@@ -447,11 +446,11 @@ void LockJudge::CheckAge(CommandIndex state, std::optional<Duration> age, Time a
 }
 
 void LockJudge::OnLocalResult(const lockservice::RequestBody& request, Time received,
-                              const lockservice::StaleResult& result, std::uint32_t level) {
+                              const lockservice::StaleResult& result) {
   const auto* bounded = std::get_if<lockservice::LocalReadRequest>(&request);
   const lockservice::ReadRequest& read =
       bounded != nullptr ? *bounded : std::get<lockservice::StaleReadRequest>(request);
-  CheckWhole(read.query, result, level);
+  CheckWhole(read.query, result);
   CheckAge(result.index, result.age, received);
   if (bounded == nullptr) return;
   const bool is_young_enough = result.age && *result.age <= bounded->max_age;

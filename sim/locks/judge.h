@@ -73,11 +73,10 @@ class LockJudge final : public Observer, private SessionListener {
   // ---- what clients and servers do
   // A client sends a request, perhaps not for the first time.
   void OnAsked(const lockservice::RequestBody& request);
-  // A server received it; and answers what it received at `received`, at this level of the
-  // protocol.
+  // A server received it; and answers what it received at `received`.
   void OnReceived(const lockservice::RequestBody& request);
   void OnAnswered(const lockservice::RequestBody& request, Time received,
-                  const lockservice::ResponseBody& answer, std::uint32_t level = 0);
+                  const lockservice::ResponseBody& answer);
   // A server that has applied `state` says, or would say, this age to who asks at that time.
   void CheckAge(CommandIndex state, std::optional<Duration> age, Time asked);
   // A leader says this log time to a linearizable read that it received at `received`.
@@ -176,13 +175,11 @@ class LockJudge final : public Observer, private SessionListener {
              const lockservice::LockView& view) const;
   void Check(CommandIndex index, const lockservice::GetSession& get,
              const lockservice::SessionView& view) const;
-  void CheckWhole(const lockservice::Query& query, const lockservice::ReadResult& result,
-                  std::uint32_t level) const;
-  void CheckPage(const lockservice::ReadEvents& read, const lockservice::ReadResult& result,
-                 std::uint32_t level) const;
+  void CheckWhole(const lockservice::Query& query, const lockservice::ReadResult& result) const;
+  void CheckPage(const lockservice::ReadEvents& read, const lockservice::ReadResult& result) const;
   void CheckToldLogTime(LogTime reached);
   void OnLocalResult(const lockservice::RequestBody& request, Time received,
-                     const lockservice::StaleResult& result, std::uint32_t level);
+                     const lockservice::StaleResult& result);
 
   // Who held an exclusive lock from a command on; none: nobody.
   struct Change {

@@ -106,30 +106,23 @@ void LockProgram::Drain(Instant now) {
   PAXOS_CHECK("INV-23", server_.pending() <= options_.requests.requests_max, server_.pending());
   for (const lockservice::OutgoingResponse& outgoing : server_.TakeOutgoing()) {
     const SocketId to{outgoing.to.value()};
-    const std::uint32_t level = is_newest_ && is_newest_(to) ? lockservice::kClientLevel : 0;
     std::string bytes;
-    outgoing.AppendTo(&bytes, level);
+    outgoing.AppendTo(&bytes);
     const lockservice::AddressedResponse each{
-        outgoing.to, *Decode<lockservice::Response>(bytes, lockservice::VersionFor(level))};
+        outgoing.to,
+        *Decode<lockservice::Response>(bytes, lockservice::VersionFor(lockservice::kClientLevel))};
     const auto request = received_.find(Key{to, each.response.id});
     if (closed_.contains(to)) continue;
     PAXOS_CHECK("INV-23", request != received_.end(), to, each.response);
     const auto* retry = std::get_if<RetryReason>(&each.response.body);
     const bool is_overloaded = retry != nullptr && *retry == RetryReason::kOverloaded;
     PAXOS_CHECK("INV-23", !is_overloaded || !request->second.must_be_taken, request->second.body);
-    judge_.OnAnswered(request->second.body, request->second.when, each.response.body, level);
+    judge_.OnAnswered(request->second.body, request->second.when, each.response.body);
     // [T1] Few reads are of leases, so all that a leader answers at once are judged as if they
     // were.
     const auto* read = std::get_if<lockservice::ReadResult>(&each.response.body);
     if (leads && read != nullptr && !std::holds_alternative<lockservice::EventPage>(read->reply))
       judge_.OnLogTimeTold(read->log_time, request->second.when);
-    // The oldest level hides a saved note, and a gateway seldom reads one.
-    if (level == 0 && read != nullptr &&
-        std::holds_alternative<lockservice::LeaseView>(read->reply)) {
-      judge_.OnAnswered(request->second.body, request->second.when,
-                        std::get<lockservice::ResponseBody>(outgoing.body),
-                        lockservice::kClientLevel);
-    }
     for (LockSpectator* spectator : judge_.spectators())
       spectator->OnResponseSent(node().replica().options().self, to, each.response);
     NoteCutOff(each.response.body);

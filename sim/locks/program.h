@@ -30,10 +30,6 @@ class LockProgram final : public Program {
   void OnClosed(SocketId socket) override;
 
   [[nodiscard]] lockservice::Server& server() { return server_; }
-  // Other clients speak the oldest level of the protocol.
-  void SpeakNewestLevelTo(std::function<bool(SocketId)> is_newest) {
-    is_newest_ = std::move(is_newest);
-  }
 
  private:
   struct Received {
@@ -53,7 +49,6 @@ class LockProgram final : public Program {
   const EventQueue& queue_;
   LockJudge& judge_;
   std::function<void(SocketId, std::string)> send_;
-  std::function<bool(SocketId)> is_newest_;
   std::map<Key, Received> received_;      // and not answered for good
   std::set<SocketId> closed_;             // since the last turn
   std::map<LockSpec::Call, Key> askers_;  // whose the answer is

@@ -28,7 +28,8 @@ std::string LockTranscript::Describe(const Event& event) const {
     const auto request = Decode<lockservice::Request>(text->bytes);
     return request.has_value() ? ToText(*request) : Transcript::Describe(event);
   }
-  const auto response = Decode<lockservice::Response>(text->bytes);
+  const auto response = Decode<lockservice::Response>(
+      text->bytes, lockservice::VersionFor(lockservice::kClientLevel));
   if (!response.has_value()) return Transcript::Describe(event);  // of a door
   const auto* result = std::get_if<lockservice::Result>(&response->body);
   if (result == nullptr) return ToText(*response);

@@ -582,17 +582,14 @@ TEST(ProtocolGoldenTest, TheEditsAndTheStateOfLevel5) {
   EXPECT_TRUE(restored.sessions().Snapshot() == state);
 }
 
-TEST(ProtocolGoldenTest, U1_OlderClientsSeeNoModeOrDoorThatTheyCannotRead) {
-  const auto seen = [](const QueryReply& reply, std::uint32_t level) {
+// Their releases read only the sentence.
+TEST(ProtocolGoldenTest, U1_ARefusalHasNoReasonForClientsBelowTheFloor) {
+  const Refused refused = detail::ForbidCall("why");
+  for (std::uint32_t level = 0; level < kClientFloor; ++level) {
     std::string bytes;
-    OutgoingResponse{.body = ResponseBody(ReadResult{reply})}.AppendTo(&bytes, level);
-    return std::get<ReadResult>(paxos::Decode<Response>(bytes, VersionFor(level))->body).reply;
-  };
-  const LockDetail lock{.holds = {{.mode = Mode::kEtcdRecipe}}};
-  const LeaseView view{.lease = LeaseFacts{.tenant = {Door::kZooKeeper}}};
-  EXPECT_TRUE(seen(lock, kKeysClientLevel) == QueryReply(lock));
-  EXPECT_EQ(std::get<LockDetail>(seen(lock, kRenewalsClientLevel)).holds.at(0).mode, Mode::kShared);
-  EXPECT_TRUE(seen(view, kRenewalsClientLevel) == QueryReply(LeaseView{.lease = LeaseFacts{}}));
+    OutgoingResponse{.id = kId, .body = ResponseBody(refused)}.AppendTo(&bytes, level);
+    EXPECT_EQ(bytes, paxos::Encode(Response{kId, Refused{refused.why}}));
+  }
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // A server that announces a client level, never answers, and closes a connection that brings a
-// batch, as release 0.4 does.
+// batch. So it shows whether a client sends one.
 #pragma once
 
 #include <chrono>

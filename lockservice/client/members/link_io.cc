@@ -31,7 +31,6 @@ MembersLink::MembersLink(paxos::net::Runtime& runtime, std::string endpoint,
   connection_.Open(endpoint_, relay);
 }
 
-// [U1] An older server would close the connection without a word.
 paxos::net::detail::ClientAccess MembersLink::MakeAccess() {
   const auto protocol_at = [this](const std::string& /*endpoint*/) {
     auto protocol = detail::ProtocolFor(identity_, identity_.cluster, kListingBytesMax);
@@ -39,10 +38,9 @@ paxos::net::detail::ClientAccess MembersLink::MakeAccess() {
     return protocol;
   };
   const auto log_in = [this](Connection& connection, const Hello& theirs) {
-    failure_ =
-        theirs.levels.machine < kMembersClientLevel
-            ? Status(ErrorCode::kForeign, "it runs an older version, whose members cannot change")
-            : ShowToken(identity_, connection, theirs);
+    failure_ = theirs.levels.machine < kClientFloor  // [U1]
+                   ? Status(ErrorCode::kForeign, "it is older than release 0.6")
+                   : ShowToken(identity_, connection, theirs);
     if (!failure_.ok()) node_ = theirs.node;
     return failure_;
   };

@@ -10,7 +10,7 @@ namespace lockservice::detail {
 using MemberVerdicts = std::map<paxos::NodeId, paxos::ServerVerdict>;
 
 // Asks the members and the call's endpoints, all at once and once each, for a few seconds at most.
-// A server that does not answer is left out, and so is one of release 0.4 or earlier.
+// A server that does not answer is left out.
 MemberVerdicts AskVerdicts(const MembersCall& call, const MembersResult& cluster);
 
 // [C3] kConflict, with the advice, if any member knows of a fork. Dropping the other side would

@@ -12,8 +12,7 @@ Answer<ValueViews> AskAboutKeysBelow(Cluster& cluster, const std::string& name,
   const std::string prefix = name + '/';
   if (!IsName(prefix)) return {ValueViews{}};
   int exit_code = 0;
-  const auto read =
-      cluster.ReadOrElse(ListValues{prefix}, GetTotals{}, &exit_code, IfForbidden::kSayNothing);
+  const auto read = cluster.Read(ListValues{prefix}, &exit_code, IfForbidden::kSayNothing);
   if (!read && exit_code != static_cast<int>(ExitCode::kNotPermitted))
     return {.exit_code = exit_code};
   const auto* listed = read ? std::get_if<ValueViews>(&read->reply) : nullptr;

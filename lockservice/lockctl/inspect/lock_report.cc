@@ -7,17 +7,6 @@ namespace {
 
 constexpr std::size_t kHoldsPerLine = 5;
 
-LockDetail DetailOf(const QueryReply& reply) {
-  if (const auto* detail = std::get_if<LockDetail>(&reply)) return *detail;
-  const auto& queue = std::get<QueueView>(reply);
-  LockDetail detail{.holding = queue.holder ? 1U : 0U, .waiting = queue.waiting};
-  if (queue.holder) detail.holds.push_back({*queue.holder});
-  for (const Waiter& each : queue.waiters)
-    detail.waiters.push_back(
-        {.session = each.session, .owner = each.owner, .since = each.since, .note = each.note});
-  return detail;
-}
-
 std::string ModePhrase(const HoldView& hold) {
   if (hold.mode == Mode::kExclusive) return "";
   if (hold.mode != Mode::kPermits) return std::string(" ") + ModeWord(hold.mode);
@@ -58,26 +47,24 @@ std::string WishOf(const WaitView& waiter) {
 
 Answer<LockDetail> AskAboutLock(Cluster& cluster, const std::string& name) {
   int exit_code = 0;
-  const auto read = cluster.ReadOrElse(DescribeLock{name}, GetQueue{name}, &exit_code);
+  const auto read = cluster.Read(DescribeLock{name}, &exit_code);
   if (!read) return {.exit_code = exit_code};
-  return {DetailOf(read->reply), read->log_time};
+  return {std::get<LockDetail>(read->reply), read->log_time};
 }
 
 Answer<LockDetail> AskAboutRelatedLock(Cluster& cluster, const std::string& name) {
   int exit_code = 0;
-  const auto read =
-      cluster.ReadOrElse(DescribeLock{name}, GetQueue{name}, &exit_code, IfForbidden::kSayNothing);
+  const auto read = cluster.Read(DescribeLock{name}, &exit_code, IfForbidden::kSayNothing);
   if (exit_code == static_cast<int>(ExitCode::kNotPermitted)) return {LockDetail{}};
   if (!read) return {.exit_code = exit_code};
-  return {DetailOf(read->reply), read->log_time};
+  return {std::get<LockDetail>(read->reply), read->log_time};
 }
 
 Answer<LockDetail> PeekAtLock(Cluster& cluster, const std::string& name, paxos::Duration at_most) {
-  auto result = cluster.Peek(DescribeLock{name}, at_most);
-  if (IsNotUpgraded(result)) result = cluster.Peek(GetQueue{name}, at_most);
+  const auto result = cluster.Peek(DescribeLock{name}, at_most);
   const auto* read = result ? std::get_if<ReadResult>(&*result) : nullptr;
   if (read == nullptr) return {};
-  return {DetailOf(read->reply), read->log_time};
+  return {std::get<LockDetail>(read->reply), read->log_time};
 }
 
 std::size_t PlaceInQueue(const LockDetail& lock, paxos::SessionId session) {

@@ -80,18 +80,6 @@ boost::json::object ListedToJson(const LockView& lock, const Occupancy& occupanc
   return object;
 }
 
-// Servers that do not know modes have only exclusive locks.
-Answer<LockModes> AskForModes(Cluster& cluster, const ListModes& list) {
-  int exit_code = 0;
-  const auto read = cluster.ReadOrElse(list, static_cast<const ListLocks&>(list), &exit_code);
-  if (!read) return {.exit_code = exit_code};
-  const auto* known = std::get_if<LockModes>(&read->reply);
-  LockModes modes = known != nullptr ? *known : LockModes{std::get<LockViews>(read->reply)};
-  modes.occupancies.resize(modes.locks.size(), {.holds = 1});
-  modes.origins.resize(modes.locks.size());
-  return {std::move(modes), read->log_time};
-}
-
 std::string LockTableText(std::vector<std::vector<std::string>> rows) {
   for (const std::ptrdiff_t column : {kFromColumn, kStateColumn, kModeColumn}) {
     const auto is_blank = [column](const auto& row) { return row.begin()[column].empty(); };
@@ -114,7 +102,7 @@ int ListAllLocks(const Settings& settings, const LsFlags& flags) {
       {"NAME", "SESSION", "TOKEN", "HELD", "WAITING", "MODE", "STATE", "FROM", "NOTE"}};
   boost::json::array locks;
   for (bool more = true; more;) {
-    const auto [page, now, exit_code] = AskForModes(cluster, list);
+    const auto [page, now, exit_code] = Ask<LockModes>(cluster, list);
     if (!page) return exit_code;
     for (std::size_t i = 0; i < page->locks.size(); ++i) {
       const LockView& lock = page->locks[i];

@@ -152,10 +152,6 @@ std::string MembersSummary(const MembersStatus& listing, const detail::MemberVer
       MemberName(self != nullptr ? self->member : paxos::MemberInfo{listing.node});
   if (!IsByLeader(listing)) return Joined(parts, "; ") + ", as far as " + teller + " knows";
   parts.push_back(teller + " leads" + UntilPreferredTakesOver(listing, self));
-  for (const MemberStatus& each : SortedByName(listing)) {
-    if (each.levels && each.levels->core < paxos::kMembersLevel)
-      parts.push_back(MemberName(each.member) + " runs an older version");
-  }
   const std::size_t spare = voters.spare();
   if (voters.troubles.empty()) {
     parts.push_back((spare == 0 ? "none" : std::to_string(spare)) + " may fail");

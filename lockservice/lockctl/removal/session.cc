@@ -24,8 +24,7 @@ servers have a few native sessions of their own. LOCKS counts holds and waits.
 end frees a session's locks and deletes its keys, and its client is not asked. So stop that client
 first; `lockctl break` is the safe way to take a lock from one that runs. A lease ends as if it had
 expired, with its lock-delay, and durable locks stay. So do the values that Redis scripts keep beside
-their locks, such as counters. Without --force, end keeps the sessions that have locks or keys, and
-needs all servers to be upgraded.)",
+their locks, such as counters. Without --force, end keeps the sessions that have locks or keys.)",
     .examples = R"(lockctl session ls --door etcd
 lockctl session end 4711
 lockctl session end --door etcd --user ci      all that this user has leaked)",

@@ -184,7 +184,7 @@ int BreakLock(const Settings& settings, const Break& breaking) {
   if (!cluster.Open(AcquireFlags{}.ttl, settings.patience, &exit_code)) return exit_code;
   const paxos::SessionId session = *cluster.client().session();
   const LeasedHolds leased = PeekAtLeasedHolds(cluster, breaking);
-  if (leased.has_endless) {  // the servers refuse it too, but only once all are upgraded
+  if (leased.has_endless) {  // the servers refuse it too, but not on a log of an old level
     CloseSession(cluster);
     return RefuseWithoutNow(breaking);
   }

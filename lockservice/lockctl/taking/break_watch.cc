@@ -11,7 +11,7 @@ namespace {
 // Before each question. So a short command costs the servers nothing, and the holders of a busy
 // name do not all ask again for each of its events.
 constexpr paxos::Duration kWatchPause = std::chrono::milliseconds{200};
-// After a refusal, since servers that have no watches may be upgraded while a command runs. Also
+// After a refusal, since a log that has no events yet may be raised while a command runs. Also
 // after a slow answer, and after a question that was withdrawn.
 constexpr paxos::Duration kLongPause = std::chrono::seconds{5};
 constexpr paxos::Duration kSlowAnswer = kWatchWaitMax + std::chrono::milliseconds{500};

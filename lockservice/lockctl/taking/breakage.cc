@@ -23,7 +23,6 @@ bool SearchEvents(Cluster& cluster, paxos::SessionId session, ReadEvents read,
                   BreakageAnswer& answer) {
   for (int pages = 0; !read.is_prefix || pages < kPagesOfAllNamesMax; ++pages) {
     const auto result = cluster.Peek(read, kHistoryPatience);
-    if (IsNotUpgraded(result)) return true;
     const auto* error = result ? std::get_if<CallError>(&*result) : nullptr;
     if (error != nullptr && IsForbidden(*error)) break;
     if (!result || !std::holds_alternative<ReadResult>(*result)) return false;

@@ -45,9 +45,7 @@ DoorProgram::DoorProgram(const Seams& seams, Options options, DoorWires& wires, 
     : options_(std::move(options)),
       wires_(wires),
       server_(seams, options_.server, wires.cluster().queue(), judge.locks()),
-      platform_(wires, judge, seams.options.self, Mix(seams.options.seed, seams.options.life)) {
-  server_.SpeakNewestLevelTo([&wires](SocketId socket) { return wires.IsOfGateway(socket); });
-}
+      platform_(wires, judge, seams.options.self, Mix(seams.options.seed, seams.options.life)) {}
 
 DoorProgram::~DoorProgram() = default;
 

@@ -45,7 +45,6 @@ class DoorWires final : public ClientSockets, private Observer {
   static ClientId AsClient(NodeId node) { return ClientId{1000 + node.value()}; }
   SocketId Dial(NodeId from, NodeId to, OnNews on_news);
   void HangUp(SocketId socket);
-  [[nodiscard]] bool IsOfGateway(SocketId socket) const { return links_.contains(socket); }
   [[nodiscard]] MarkSet& batch_marks() { return batch_marks_; }
 
  private:

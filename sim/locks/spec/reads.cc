@@ -213,28 +213,4 @@ lockservice::QueryReply AnswerBy(const SessionSpec& spec, const lockservice::Que
   return std::visit(Answers{spec}, query);
 }
 
-lockservice::Mode ModeAtLevel(lockservice::Mode mode, std::uint32_t level) {
-  return level < 7 && mode >= lockservice::Mode::kEtcdRecipe ? lockservice::Mode::kShared : mode;
-}
-
-lockservice::QueryReply AnswerBy(const SessionSpec& spec, const lockservice::Query& query,
-                                 std::uint32_t level) {
-  lockservice::QueryReply reply = AnswerBy(spec, query);
-  const auto lower = [level](auto& things) {
-    for (auto& thing : things) thing.mode = ModeAtLevel(thing.mode, level);
-  };
-  if (auto* lock = std::get_if<lockservice::LockDetail>(&reply)) lower(lock->holds);
-  if (auto* lock = std::get_if<lockservice::LockDetail>(&reply)) lower(lock->waiters);
-  if (auto* modes = std::get_if<lockservice::LockModes>(&reply)) lower(modes->occupancies);
-  if (auto* session = std::get_if<lockservice::SessionView>(&reply)) lower(session->waits);
-  if (auto* page = std::get_if<lockservice::EventPage>(&reply)) lower(page->events);
-  auto* view = std::get_if<lockservice::LeaseView>(&reply);
-  if (level < 7 && view != nullptr && view->lease &&
-      view->lease->tenant.door > lockservice::Door::kConsul)
-    view->lease->tenant.door = lockservice::Door::kNative;
-  std::string bytes;
-  BinaryWriter(&bytes, kFormatVersion + level).Write(reply);
-  return *Decode<lockservice::QueryReply>(bytes, kFormatVersion + level);
-}
-
 }  // namespace paxos::sim

@@ -10,10 +10,6 @@
 namespace paxos::sim {
 
 lockservice::QueryReply AnswerBy(const SessionSpec& spec, const lockservice::Query& query);
-// For a client at this level of the protocol, which may lack some fields, modes and doors.
-lockservice::QueryReply AnswerBy(const SessionSpec& spec, const lockservice::Query& query,
-                                 std::uint32_t level);
-lockservice::Mode ModeAtLevel(lockservice::Mode mode, std::uint32_t level);
 
 // All that it asks for up to `through`, also those that the servers have forgotten.
 std::vector<lockservice::Event> EventsFor(const LockSpec& locks,

@@ -10,18 +10,13 @@ struct Unheard final : ClientEvents {
   void OnCompletion(const Completion& /*completion*/) override {}
 };
 
-std::string SentToLevel(std::uint32_t level) {
+TEST(LockClientBatchesTest, TheRequestsOfOneTurnTravelTogether) {
   paxos::net::Runtime runtime;
-  paxos::net::ServerWithoutBatches server(runtime, level);
+  paxos::net::ServerWithoutBatches server(runtime, kClientLevel);
   Unheard events;
   ClientLoop loop(runtime, {.endpoints = {server.address()}}, events);
   for (int i = 0; i < 5; ++i) loop.client().Status(paxos::net::Now());
-  return server.Await(5);
-}
-
-TEST(LockClientBatchesTest, OnlyServersOfTheirLevelGetThem) {
-  EXPECT_EQ(SentToLevel(9), "single requests");
-  EXPECT_EQ(SentToLevel(10), "a batch");
+  EXPECT_EQ(server.Await(5), "a batch");
 }
 
 }  // namespace

@@ -307,12 +307,12 @@ TEST_F(ClientTest, S05_ALocalReadOfATokenTakesNoAge) {
   EXPECT_TRUE(Last<LocalReadRequest>().max_age == seconds{0});
 }
 
-TEST_F(ClientTest, S23_TheLinearizableAnswerOfAnOlderServerHasTheAgeZero) {
+TEST_F(ClientTest, S23_AReadOfEventsWithAGreatestAgeDoesNotWait) {
   const ReadEvents events{.name = "door", .wait = seconds{2}};
   const CallId call = client.ReadLocal(now, events, {.max_age = seconds{5}});
   Connect();
   EXPECT_EQ(std::get<ReadEvents>(Last<LocalReadRequest>().query).wait.count(), 0);
-  Answer(LastId(), ReadResult{EventPage{}, paxos::CommandIndex(9)});
+  Answer(LastId(), StaleResult{{EventPage{}, paxos::CommandIndex(9)}, seconds{0}});
   EXPECT_TRUE(ResultAs<StaleResult>(call) ==
               (StaleResult{{EventPage{}, paxos::CommandIndex(9)}, seconds{0}}));
 }

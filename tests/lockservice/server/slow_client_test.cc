@@ -1,5 +1,5 @@
 // A client that asks for more than it reads: it costs the server a bounded queue, and is not cut
-// off as long as it reads on.
+// off as long as it reads on. And a client that is too old.
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
@@ -37,9 +37,9 @@ class PlainClient final : public paxos::net::FrameSink {
   PlainClient& operator=(const PlainClient&) = delete;
 
   template <class Payload>
-  void Send(FrameType type, const Payload& payload) {
+  void Send(FrameType type, const Payload& payload, std::uint32_t group = 0) {
     std::string bytes;
-    paxos::AppendFrame(type, 0, payload, &bytes);
+    paxos::AppendFrame(type, group, payload, &bytes);
     EXPECT_EQ(::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL),
               static_cast<ssize_t>(bytes.size()));
   }
@@ -53,7 +53,7 @@ class PlainClient final : public paxos::net::FrameSink {
 
   bool TakeFrame(const Frame& frame) override {
     if (frame.type != FrameType::kClientResponse) return true;
-    responses.push_back(*paxos::Decode<Response>(frame.payload));
+    responses.push_back(*paxos::Decode<Response>(frame.payload, VersionFor(frame.group)));
     return true;
   }
 
@@ -78,7 +78,8 @@ TEST(SlowClientTest, IsToldToComeBackAndGetsAnAnswerToEachQuestion) {
   constexpr std::size_t kQuestions = 2000;  // 120 MB of answers
   PlainClient client(server.endpoint());
   for (std::size_t i = 1; i <= kQuestions; ++i) {
-    client.Send(FrameType::kClientRequest, Request{RequestId(i), ReadRequest{GetLock{"door"}}});
+    client.Send(FrameType::kClientRequest, Request{RequestId(i), ReadRequest{GetLock{"door"}}},
+                kClientLevel);
     if (i % 10 == 0) server.Ask([](const Server& s) { return s.applied(); });  // turn by turn
   }
   while (client.responses.size() < kQuestions) ASSERT_TRUE(client.ReadABit());
@@ -88,6 +89,23 @@ TEST(SlowClientTest, IsToldToComeBackAndGetsAnAnswerToEachQuestion) {
     answered += std::holds_alternative<ReadResult>(response.body) ? 1 : 0;
   EXPECT_GT(answered, 0U);
   EXPECT_LT(answered, kQuestions / 2) << "what was not read was not kept";
+}
+
+TEST(OldClientTest, U1_EachRequestIsRefusedWithASentence) {
+  OwnServer server;
+  ASSERT_TRUE(server.is_open());
+  for (const std::uint32_t level : {0U, kClientFloor - 1}) {
+    PlainClient client(server.endpoint());
+    client.Send(FrameType::kClientRequest, Request{{}, LoginRequest{}}, level);  // has no answer
+    client.Send(FrameType::kClientRequest, Request{RequestId(1), StatusRequest{}}, level);
+    client.Send(FrameType::kClientRequest, Request{RequestId(2), KeepAliveRequest{}}, level);
+    while (client.responses.size() < 2) ASSERT_TRUE(client.ReadABit());
+    const auto why = [&](std::size_t at) {
+      return std::get<Refused>(client.responses[at].body).why;
+    };
+    EXPECT_TRUE(why(0).starts_with("not permitted: this client is older than release 0.6"));
+    EXPECT_TRUE(why(1).starts_with(kSessionForbidden));
+  }
 }
 
 }  // namespace

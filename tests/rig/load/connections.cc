@@ -23,9 +23,6 @@ using paxos::net::Hello;
 
 namespace {
 
-// The lock service is one group; its clients need not know which.
-constexpr std::uint32_t kNoGroup = 0;
-
 // The upper bits of a request's id on the wire say whose it is.
 constexpr unsigned kOwnIdBits = 40;
 constexpr std::uint64_t kOwnIdMask = (std::uint64_t{1} << kOwnIdBits) - 1;
@@ -73,12 +70,12 @@ class SharedConnections::Shared final : public paxos::net::DialEvents,
     const std::uint64_t id = (std::uint64_t{number} << kOwnIdBits) | request.id.value();
     const std::pair<RequestId, const lockservice::RequestBody&> renamed(RequestId(id),
                                                                         request.body);
-    connection_->Send(FrameType::kClientRequest, kNoGroup, renamed);
+    connection_->Send(FrameType::kClientRequest, lockservice::kClientLevel, renamed);
   }
 
   // ---- from the network. Users may leave, and so end this object, in any of their calls.
-  void OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) override {
-    if (theirs.levels.machine >= lockservice::kBatchesClientLevel) connection->SendBatches();
+  void OnConnected(std::unique_ptr<Connection> connection, const Hello& /*theirs*/) override {
+    connection->SendBatches();
     connection_ = std::move(connection);
     connection_->SetHandler(*this);
     dial_.reset();
@@ -89,7 +86,7 @@ class SharedConnections::Shared final : public paxos::net::DialEvents,
   void OnClosed(Connection& /*connection*/, const Status& why) override { Dismiss(why); }
 
   Status OnFrame(Connection& /*connection*/, const Frame& frame) override {
-    auto response = paxos::Decode<Response>(frame.payload);
+    auto response = paxos::Decode<Response>(frame.payload, lockservice::VersionFor(frame.group));
     if (frame.type != FrameType::kClientResponse || !response.has_value())
       return {paxos::ErrorCode::kDamaged, "not a response"};
     const std::uint64_t number = response->id.value() >> kOwnIdBits;

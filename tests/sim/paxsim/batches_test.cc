@@ -25,9 +25,9 @@ void ExpectMarks(const std::string& workload, std::vector<std::string> missing) 
 }
 
 TEST(BatchesTest, AMachinesClientsMeetTroubleInTheMiddleOfABatch) {
-  ExpectMarks("service", {"batch-answered", "batch-cancelled", "batch-overloaded", "batch-waits",
-                          "batch-sliced", "batch-regrouped", "batch-shared-read",
-                          "batch-failed-over", "batch-older-server"});
+  ExpectMarks("service",
+              {"batch-answered", "batch-cancelled", "batch-overloaded", "batch-waits",
+               "batch-sliced", "batch-regrouped", "batch-shared-read", "batch-failed-over"});
 }
 
 TEST(BatchesTest, LockClientsSendBatches) {
