@@ -62,7 +62,6 @@ struct KeyFeed {
   Revision oldest{};                           // the history has every change after it
   const lockservice::detail::KeyStore& store;  // of all names, whoever may read them
   const EventLog& events;                      // of all names too
-  std::uint32_t level = kLockTableLevel;       // that the log has reached
   lockservice::detail::RedisMaster redis_master{};
   Revision first{};  // as LockTable::first_token
   const lockservice::detail::KeyHistory& history = store.history();
@@ -81,7 +80,7 @@ enum class Work : std::uint8_t {
 // The errors of all requests. Their messages are for users.
 //   kNotPermitted     the caller may not
 //   kInvalidArgument  it makes no sense, or is too large
-//   kUnavailable      there is no leader, or not all servers are upgraded; nothing was done
+//   kUnavailable      there is no leader, or the log is below kLockTableFloor; nothing was done
 //   kOverloaded       a bound is reached; nothing was done
 //   kTimeout          the cluster did not answer, and the outcome is unknown
 class Gateway {
@@ -162,6 +161,7 @@ class Gateway {
   virtual void CountGrant(Door /*door*/, paxos::Duration /*waited*/) {}
 
   // kUnavailable while calls and reads are refused at once. In an election they wait, so it is ok.
+  // They are refused while the log is below kLockTableFloor, so a door may use all of that level.
   [[nodiscard]] virtual paxos::Status CheckReady() const { return paxos::Status::Ok(); }
   // As server/quorum_watch.h decides. Then the gateway is not ready, what was pending has failed,
   // and a door closes each connection after its answer.

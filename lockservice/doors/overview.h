@@ -65,7 +65,6 @@ struct ServerFacts {
   std::uint64_t value_bytes = 0;
   // Since this server last had its state confirmed by a quorum, which it tries once a second (S23).
   std::optional<paxos::Duration> age{};
-  bool has_rewrites = false;  // the log has reached kRenewalsLevel, so it takes a RewriteHeld
   // Of this server. None: its log does not list it yet, or not any more.
   std::optional<paxos::MemberRole> member_role = paxos::MemberRole::kVoter;
   std::uint64_t leader_changes = 0;  // that this server has seen since it started

@@ -265,42 +265,36 @@ void Server::Reply(const Asker& asker, ResponseBody body) {
 
 // ---- what it is like ------------------------------------------------------------------------
 
-// [U1] A new log begins at the first level, as that of a cluster does which is being upgraded.
-paxos::Status Server::CheckHasLeases() const {
+// [U1] A new or restored log begins below the floor, and its leader raises it at once. Only a
+// leader of release 0.6 waits for all members.
+paxos::Status Server::CheckFloor() const {
   using paxos::ErrorCode;
-  constexpr const char* kStarting = "the cluster is just starting";
-  if (node().replica().learner().position().levels.machine >= kLeasesLevel)
-    return AwaitsOpening() ? paxos::Status(ErrorCode::kUnavailable, kStarting)
-                           : paxos::Status::Ok();
-  const auto is_older = [](const paxos::MemberStatus& each) {
-    return each.levels && each.levels->machine < kLeasesLevel;
-  };
+  const bool is_low = node().replica().learner().position().levels.machine < kLockTableFloor;
+  if (!is_low && !AwaitsOpening()) return paxos::Status::Ok();
   const paxos::MembersStatus all = node().members(now_);
-  if (std::ranges::any_of(all.members, is_older))
-    return paxos::Status(ErrorCode::kUnavailable, std::string(kNotUpgraded))
-        .WithReason(paxos::ErrorReason::kOldServers);
-  std::string missing;
-  for (const paxos::MemberStatus& each : all.members) {
-    if (!each.levels && each.member.node != all.node)
-      missing += (missing.empty() ? "" : ", ") + TitleOf(each.member);
-  }
-  if (missing.empty()) return {ErrorCode::kUnavailable, kStarting};
-  return {
-      ErrorCode::kUnavailable,
-      "the cluster waits until all its servers have run together once. Start these: " + missing};
+  const auto is_older_leader = [&all](const paxos::MemberStatus& each) {
+    return each.member.node == all.leader && each.member.node != all.node && each.levels &&
+           each.levels->core < paxos::kTermsLevel;
+  };
+  if (!is_low || std::ranges::none_of(all.members, is_older_leader))
+    return {ErrorCode::kUnavailable, "the cluster is just starting"};
+  return paxos::Status(ErrorCode::kUnavailable,
+                       "the leader runs release 0.6, and waits for servers that are down or older. "
+                       "Upgrade the leader")
+      .WithReason(paxos::ErrorReason::kOldServers);
 }
 
 std::string Server::WhyItWaits() const {
-  const paxos::Status has_leases = node().failed() ? paxos::Status() : CheckHasLeases();
-  if (has_leases.ok() || !node().status().verdict.is_ready) return "";
-  return "its doors grant nothing, since " + has_leases.message();
+  const paxos::Status floor = node().failed() ? paxos::Status() : CheckFloor();
+  if (floor.ok() || !node().status().verdict.is_ready) return "";
+  return "its doors grant nothing, since " + floor.message();
 }
 
 void Server::AddWait(paxos::NodeStatus& status) const {
   using enum paxos::VerdictCause;
   const std::string why = WhyItWaits();
   if (why.empty()) return;
-  const bool is_upgrade = CheckHasLeases().reason() == paxos::ErrorReason::kOldServers;
+  const bool is_upgrade = CheckFloor().reason() == paxos::ErrorReason::kOldServers;
   paxos::detail::AddWait(status, why, is_upgrade ? kUpgrade : kFounding);
 }
 

@@ -174,8 +174,8 @@ class Server final : private paxos::SessionServerEvents {
     shells_status_ = std::move(shell);
   }
   void AddWait(paxos::NodeStatus& status) const;
-  // Internal. kUnavailable: why the log is below kLeasesLevel, which the doors need.
-  [[nodiscard]] paxos::Status CheckHasLeases() const;
+  // Internal. kUnavailable: why the log is below kLockTableFloor, which the doors need.
+  [[nodiscard]] paxos::Status CheckFloor() const;
   void set_http_url(std::string url) { http_url_ = std::move(url); }
   void set_redis_address(std::string address) { redis_address_ = std::move(address); }
   // For MembersResult.

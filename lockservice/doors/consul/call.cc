@@ -78,10 +78,6 @@ void Call::RefuseUnoffered(std::string_view what) const {
                        "and their transactions."));
 }
 
-void Call::RefuseBeforeUpgrade() const {
-  RefuseUnoffered("Until all servers of the cluster are upgraded, a key can only be a lock");
-}
-
 bool Call::CheckKey(const std::string& key) const {
   const paxos::Status valid =
       key.empty() ? paxos::Status(paxos::ErrorCode::kInvalidArgument, "Missing key name")

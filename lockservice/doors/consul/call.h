@@ -56,7 +56,6 @@ class Call : public leasing::Steps {
 
   // `what` is a sentence without its full stop. One about what this door does follows it.
   void RefuseUnoffered(std::string_view what) const;
-  void RefuseBeforeUpgrade() const;
   // Replies with an error if it is no key.
   [[nodiscard]] bool CheckKey(const std::string& key) const;
 

@@ -25,7 +25,7 @@ bool IsEndingWith(LeaseId lease, const Sight& sight) {
 }
 
 // Without a stored key, the position of the log stands in for the ModifyIndex.
-std::optional<Entry> EntryOfLock(const Call& call, const KeyLook& look) {
+std::optional<Entry> EntryOfLock(const KeyLook& look) {
   const Sight& sight = look.sight;
   if (look.IsHeld()) {
     Entry entry = look.Remains();
@@ -37,7 +37,6 @@ std::optional<Entry> EntryOfLock(const Call& call, const KeyLook& look) {
     return Entry{look.name,    saved->note,          saved->owner.value(),
                  saved->token, saved->token.value(), saved->version};
   }
-  if (!sight.is_free && !SavesNotes(call, sight)) return look.Remains();
   return std::nullopt;
 }
 
@@ -87,19 +86,13 @@ void LookAtKeyNow(const Call& call, const std::string& key, const Call::Then<Key
   KeyLook look{key, *std::move(stored), call.Glance(key).value_or(Sight{})};
   const bool is_own_lock = look.HasClaim() && look.sight.IsOf(Door::kConsul);
   look.entry = look.stored && (is_own_lock || !look.IsHeld()) ? EntryOf(call, *look.stored)
-                                                              : EntryOfLock(call, look);
+                                                              : EntryOfLock(look);
   if (look.entry && look.IsLost()) look.entry->session.reset();
   then(look);
 }
 
 void LookAtKey(const Call& call, const std::string& key, Call::Then<KeyLook> then) {
   call.CatchUp([call, key, then = std::move(then)] { LookAtKeyNow(call, key, then); });
-}
-
-// A lease that knows its last renewal proves the level, also at a server that is behind.
-bool SavesNotes(const Call& call, const Sight& sight) {
-  return (sight.lease && sight.lease->renewed != paxos::CommandIndex{}) ||
-         call.exchange().context().overview.facts().has_rewrites;
 }
 
 }  // namespace lockservice::doors::consul

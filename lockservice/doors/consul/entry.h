@@ -51,7 +51,4 @@ struct KeyLook {
 void LookAtKeyNow(const Call& call, const std::string& key, const Call::Then<KeyLook>& then);
 void LookAtKey(const Call& call, const std::string& key, Call::Then<KeyLook> then);
 
-// [U1] The log takes a RewriteHeld.
-bool SavesNotes(const Call& call, const leasing::Sight& sight);
-
 }  // namespace lockservice::doors::consul

@@ -14,8 +14,8 @@ constexpr int kDeleteTriesMax = 3;
 // A lock works without its saved note, so its client is not refused.
 void WarnOfUnsavedKey(const Call& call) {
   call.exchange().context().warn(
-      "a Consul key is not saved beyond its lock: not all servers are upgraded, or there is no "
-      "room for more keys, or its name has a value that was not written at the Consul door");
+      "a Consul key is not saved beyond its lock: there is no room for more keys, or its name has "
+      "a value that was not written at the Consul door");
 }
 
 // A session holds the key, and has asked for `rewrite`.
@@ -26,14 +26,13 @@ struct Acquired {
 
 // If a holder's new value is not stored, the answer true would lose the value in silence, and false
 // would tell the holder that it has lost its lock.
-void AnswerUnsaved(const Call& call, const Acquired& acquired, std::optional<Denial> denial) {
+void AnswerUnsaved(const Call& call, const Acquired& acquired, Denial denial) {
   if (!acquired.has_note) return call.Reply(NotSaved("The session still holds the key", denial));
   WarnOfUnsavedKey(call);
   call.Reply(Verdict(true));
 }
 
-void SaveAcquired(const Call& call, const Sight& session, const Acquired& acquired) {
-  if (!SavesNotes(call, session)) return AnswerUnsaved(call, acquired, std::nullopt);
+void SaveAcquired(const Call& call, const Acquired& acquired) {
   call.Rewrite(acquired.rewrite, [call, acquired](const OperationReply& reply) {
     if (const auto* denied = std::get_if<Denied>(&reply))
       return AnswerUnsaved(call, acquired, denied->why);
@@ -48,7 +47,7 @@ void AcquireAgain(const Call& call, const Sight& sight, RewriteHeld rewrite) {
   if (has_note && sight.saved && sight.saved->token == holder.token)
     return call.Reply(Verdict(true));
   rewrite.token = holder.token;
-  SaveAcquired(call, sight, {.rewrite = std::move(rewrite), .has_note = has_note});
+  SaveAcquired(call, {.rewrite = std::move(rewrite), .has_note = has_note});
 }
 
 void DeleteIfFree(const Call& call, const std::string& key, std::optional<paxos::CommandIndex> cas,
@@ -75,12 +74,11 @@ void DeleteIfFree(const Call& call, const std::string& key, std::optional<paxos:
 
 }  // namespace
 
-http::HttpResponse NotSaved(const std::string& outcome, std::optional<Denial> denial) {
+http::HttpResponse NotSaved(const std::string& outcome, Denial denial) {
   const std::string what = outcome + ", but the value and flags are not stored: ";
-  if (!denial) return Error(501, what + "that needs all servers of the cluster to be upgraded");
-  if (*denial == Denial::kFull)
+  if (denial == Denial::kFull)
     return Error(429, what + "the cluster has no room for more keys; delete unused ones");
-  if (*denial == Denial::kVersionDiffers)
+  if (denial == Denial::kVersionDiffers)
     return Error(409, what + "the key's name has a value that was not written at this door");
   return Error(409, what + "the session has other holds or waits that depend on the key's flags");
 }
@@ -96,16 +94,14 @@ void AcquireWithoutKey(const Call& call, const Acquisition& acquire) {
   call.Try({found.uuid.lease, take}, [call, acquire, sequel](const leasing::Tried& tried) {
     const RewriteHeld rewrite{acquire.key, tried.granted.value_or(Token{}), OwnerId{acquire.flags},
                               call.exchange().request().body, sequel};
-    if (tried.granted)
-      return SaveAcquired(call, acquire.of_session, {.rewrite = rewrite, .has_note = true});
+    if (tried.granted) return SaveAcquired(call, {.rewrite = rewrite, .has_note = true});
     if (!tried.busy) return call.Reply(InvalidSession(acquire.found.uuid));
     if (!tried.busy->IsLive(acquire.found.uuid.lease)) return call.Reply(Verdict(false));
     AcquireAgain(call, *tried.busy, rewrite);
   });
 }
 
-// Nothing may keep a holder from releasing its lock. Some clients send a value with every release,
-// and they must go on working during an upgrade.
+// Nothing may keep a holder from releasing its lock. Some clients send a value with every release.
 void ReleaseUnsaved(const Call& call, const std::string& key, const Sight& sight,
                     std::optional<Denial> denial) {
   std::string note = sight.saved ? sight.saved->note : sight.holder.value_or(Holder{}).note;
@@ -117,7 +113,7 @@ void ReleaseUnsaved(const Call& call, const std::string& key, const Sight& sight
   call.Free(key, sight, [call, denial, note](bool was_held) {
     const std::string& value = call.exchange().request().body;
     if (!was_held || value.empty()) return call.Reply(Verdict(was_held));
-    if (denial && value != note) return call.Reply(NotSaved("The key is released", denial));
+    if (denial && value != note) return call.Reply(NotSaved("The key is released", *denial));
     WarnOfUnsavedKey(call);
     call.Reply(Verdict(true));
   });
@@ -125,8 +121,7 @@ void ReleaseUnsaved(const Call& call, const std::string& key, const Sight& sight
 
 void ReleaseWithoutKey(const Call& call, const std::string& key, const Sight& sight,
                        std::uint64_t flags) {
-  if (sight.IsLost() || !SavesNotes(call, sight))
-    return ReleaseUnsaved(call, key, sight, std::nullopt);
+  if (sight.IsLost()) return ReleaseUnsaved(call, key, sight, std::nullopt);
   const RewriteHeld rewrite{key, sight.holder->token, OwnerId{flags},
                             call.exchange().request().body, Sequel::kHoldIsReleased};
   call.Act(rewrite, [call, key, sight](const OperationReply& reply) {

@@ -16,17 +16,16 @@ struct Acquisition {
   std::string key{};
   std::uint64_t flags = 0;
   FoundSession found{};
-  leasing::Sight of_session{};
 };
 
 void AcquireWithoutKey(const Call& call, const Acquisition& acquire);
 // For these two, `sight` shows the caller's session as the holder. The second frees the lock, and
-// says that the value is not stored. Without a denial, the log is below the level for that.
+// says that the value is not stored. Without a denial, the hold is lost.
 void ReleaseWithoutKey(const Call& call, const std::string& key, const leasing::Sight& sight,
                        std::uint64_t flags);
 void ReleaseUnsaved(const Call& call, const std::string& key, const leasing::Sight& sight,
                     std::optional<Denial> denial);
-http::HttpResponse NotSaved(const std::string& outcome, std::optional<Denial> denial);
+http::HttpResponse NotSaved(const std::string& outcome, Denial denial);
 
 // It never frees a lock.
 void DeleteSavedNote(const Call& call, const std::string& key,

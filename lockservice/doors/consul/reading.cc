@@ -36,8 +36,7 @@ paxos::CommandIndex IndexOf(const Call& call, const KeySpan& span, paxos::Comman
     searched = (--at)->version;
     if (at->key().space == KeySpace::kFlat && span.Contains(at->key().name)) return searched;
   }
-  if (at == events.begin() && feed.level >= kKeysLevel &&
-      feed.history.forgotten_here() == Revision{})
+  if (at == events.begin() && feed.history.forgotten_here() == Revision{})
     return paxos::CommandIndex{std::max(feed.first, Revision{1}).value()};
   return known >= searched && known <= feed.applied ? known : feed.applied;
 }
@@ -162,7 +161,6 @@ void ShowPrefix(const Call& call, const std::string& prefix) {
 
 void ReadPrefix(const Call& call, const std::string& prefix, const Blocking& blocking) {
   call.CatchUp([call, prefix, blocking] {
-    if (call.feed().level < kKeysLevel) return call.RefuseBeforeUpgrade();
     if (!blocking.WaitsAt(call.feed().applied)) return ShowPrefix(call, prefix);
     const auto show = [call, prefix] { call.CatchUp([=] { ShowPrefix(call, prefix); }); };
     const bool is_unchanged =

@@ -73,17 +73,12 @@ void RemoveIfIdle(const Call& call, const LeaseFacts& lease) {
   };
   call.Read(GetSession{lease.id}, [call, lease, refuse](const ReadResult& read) {
     if (!std::get<SessionView>(read.reply).holds.empty()) return refuse();
-    // [U1] Below that level, a lock that it takes meanwhile is freed.
-    if (call.feed().level >= kContendersLevel) {
-      const LeaseCall revoke =
-          lockservice::detail::CallFor(lockservice::detail::RevokeIfIdle{lease.id});
-      return call.Act(revoke.action, [call, refuse](const OperationReply& reply) {
-        const auto* revoked = std::get_if<Leased>(&reply);
-        revoked != nullptr && revoked->count > 0 ? call.Reply(Verdict(true)) : refuse();
-      });
-    }
-    call.CloseForItsTenant(lease,
-                           [call](const OperationReply& /*reply*/) { call.Reply(Verdict(true)); });
+    const LeaseCall revoke =
+        lockservice::detail::CallFor(lockservice::detail::RevokeIfIdle{lease.id});
+    call.Act(revoke.action, [call, refuse](const OperationReply& reply) {
+      const auto* revoked = std::get_if<Leased>(&reply);
+      revoked != nullptr && revoked->count > 0 ? call.Reply(Verdict(true)) : refuse();
+    });
   });
 }
 

@@ -140,12 +140,6 @@ std::vector<EditStep> StepsOf(const Call& call, const TxnOperation& asked,
     return {exists, has_index, ListKeys{.span = span, .detail = KeyDetail::kWithoutBytes}};
   if (verb == "check-not-exists") return {CompareKeys{span}};
   if (verb != "delete" && verb != "delete-tree" && verb != "delete-cas") return {};
-  // [U1] Below that level, the table would free a broken lock while its holder is at work.
-  if (call.feed().level < kContendersLevel) {
-    const CompareKeys is_free{span, KeyField::kLease, Relation::kEqual, 0};
-    if (verb != "delete-cas") return {is_free, DeleteKeys{span}};
-    return {Branch{{exists}, 3}, has_index, is_free, DeleteKeys{span}};
-  }
   // A branch would not see the earlier operations.
   const std::optional<bool> is_there = ExistsAfter(earlier, asked.key);
   if (verb != "delete-cas" || is_there == false) return {DeleteKeys{span}};
@@ -205,8 +199,6 @@ void RunTxn(const Call& call, const std::vector<TxnOperation>& operations) {
   std::vector<std::size_t> operation_of;  // by step
   for (std::size_t at = 0; at < operations.size(); ++at) {
     const TxnOperation& asked = operations[at];
-    if (asked.verb == "lock" && call.feed().level < kContendersLevel)
-      return call.RefuseUnoffered("A transaction takes a lock only once all servers are upgraded");
     const std::vector<EditStep> steps = StepsOf(call, asked, std::span(operations).first(at));
     if (steps.empty())
       return call.RefuseUnoffered("A transaction only sets, gets, checks, locks and deletes keys");
@@ -248,10 +240,8 @@ void ServeTxn(const Call& call, const std::string& /*rest*/) {
   }
   const bool looks = std::ranges::any_of(
       *operations, [](const TxnOperation& each) { return each.needs_session(); });
-  const auto run = [call, all = *std::move(operations)] {
-    call.feed().level >= kKeysLevel ? RunTxn(call, all) : call.RefuseBeforeUpgrade();
-  };
-  looks || call.feed().level < kKeysLevel ? call.CatchUp(run) : run();
+  const auto run = [call, all = *std::move(operations)] { RunTxn(call, all); };
+  looks ? call.CatchUp(run) : run();
 }
 
 }  // namespace lockservice::doors::consul

@@ -76,8 +76,7 @@ void PutWithClaim(const Call& call, const KeyLook& look, const Acquisition& acqu
 
 void AcquireAsSeen(const Call& call, const KeyLook& look, const Acquisition& acquire) {
   const bool holds = look.sight.IsLive(acquire.found.uuid.lease);
-  if (call.feed().level < kKeysLevel || (holds && !look.HasClaim()))
-    return AcquireWithoutKey(call, acquire);
+  if (holds && !look.HasClaim()) return AcquireWithoutKey(call, acquire);
   if (!holds && !look.sight.is_free) {
     call.gateway().CountBusy(Door::kConsul);
     return call.Reply(Verdict(false));
@@ -93,7 +92,7 @@ void AcquireKey(const Call& call, const std::string& key, const SessionUuid& uui
     const std::optional<FoundSession> found = SessionIn(sight, uuid);
     if (!found || sight.IsLost()) return RefuseEndedSession(call, key, uuid);
     if (!call.MayActOn(*sight.lease)) return;
-    call.WaitFor(sight.index, [call, acquire = Acquisition{key, flags, *found, sight}] {
+    call.WaitFor(sight.index, [call, acquire = Acquisition{key, flags, *found}] {
       LookAtKeyNow(call, acquire.key,
                    [&](const auto& look) { AcquireAsSeen(call, look, acquire); });
     });
@@ -127,7 +126,6 @@ void ReleaseKey(const Call& call, const std::string& key, const SessionUuid& uui
 void PutPlain(const Call& call, const std::string& key, std::uint64_t flags,
               std::optional<paxos::CommandIndex> cas) {
   LookAtKey(call, key, [call, key, flags, cas](const KeyLook& look) {
-    if (call.feed().level < kKeysLevel) return call.RefuseBeforeUpgrade();
     const bool creates = cas == paxos::CommandIndex{};
     if (cas && (creates ? look.entry || look.stored : !HasIndex(look, *cas)))
       return call.Reply(Verdict(false));
@@ -230,11 +228,8 @@ void RemoveKey(const Call& call, const std::string& key) {
   const bool has_cas = call.Parameter("cas").has_value();
   if (call.Parameter("recurse")) {
     if (has_cas) return call.Reply(Error(400, "Conflicting flags: give one of recurse and cas"));
-    return call.WithKeys([call, key](bool has_keys) {
-      if (!has_keys) return call.RefuseBeforeUpgrade();
-      EditAfterExpiry(call, {.steps = {DeleteKeys{KeySpan::OfPrefix(key)}}},
-                      [call](const Edited& edited) { ReplyVerdict(call, edited); });
-    });
+    return EditAfterExpiry(call, {.steps = {DeleteKeys{KeySpan::OfPrefix(key)}}},
+                           [call](const Edited& edited) { ReplyVerdict(call, edited); });
   }
   const std::optional<std::uint64_t> cas = call.CheckKey(key) ? call.Number("cas") : std::nullopt;
   if (!cas) return;

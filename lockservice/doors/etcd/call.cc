@@ -154,10 +154,6 @@ void Call::RefuseUnoffered(std::string_view what) const {
              "locks, elections, the list of members and the status.");
 }
 
-void Call::RefuseBeforeUpgrade() const {
-  RefuseUnoffered("Until all servers of the cluster are upgraded, a key can only be a lock");
-}
-
 paxos::Status Call::CheckSize(std::string_view bytes) {
   if (bytes.size() <= kBodyBytesMax) return paxos::Status::Ok();
   return {paxos::ErrorCode::kInvalidArgument, "etcdserver: request is too large: the limit is " +

@@ -114,7 +114,6 @@ class Call : public leasing::Steps {
   void Refuse(Code code, std::string_view message) const { Reply(Error(form_, code, message)); }
   // `what` is a sentence without its full stop. One about what this door does follows it.
   void RefuseUnoffered(std::string_view what) const;
-  void RefuseBeforeUpgrade() const;
 
   // ---- streams. Only gRPC has more than one request.
   [[nodiscard]] bool has_one_request() const { return form_ == Form::kJson; }

@@ -31,10 +31,8 @@ void Contender::Begin() {
   paxos::Status fit = Validate(TakeOfName(request_.name, note_));
   if (fit.ok()) fit = call_.Permit(Right::kTake, request_.name);
   if (!fit.ok()) return call_.Fail(fit);
-  if (call_.feed().level < kKeysLevel) return Take();
   const KeyRecord* own = OwnKey();
-  const bool is_plain = request_.lease != 0 && FindRival() == nullptr &&
-                        (own == nullptr || leasing::HoldsAlone(*own));
+  const bool is_plain = FindRival() == nullptr && (own == nullptr || leasing::HoldsAlone(*own));
   is_plain ? Take() : call_.CatchUp([this] { LookForRivals(); });
 }
 
@@ -93,7 +91,7 @@ void Contender::WaitFor(const KeyRecord& rival, Then<> then) {
                                     call_.exchange().Yield(Work::kShort, then);
                                   });
   stop_ = gateway_.WhenStopping([this](const paxos::Status& why) { GiveUp(why); });
-  if (request_.lease != 0 && !std::exchange(watches_lease_, true)) WatchLease();
+  if (!std::exchange(watches_lease_, true)) WatchLease();
 }
 
 void Contender::GiveUp(const paxos::Status& why) {
@@ -125,9 +123,7 @@ void Contender::WatchLease() {
 }
 
 void Contender::Take() {
-  const lockservice::Take take = TakeOfName(request_.name, note_);
-  LeaseAction action = TakeInLease{lease_, take};
-  if (request_.lease == 0) action = OpenLease{leasing::Padded(kTtlWithoutLease), "", take};
+  LeaseAction action = TakeInLease{lease_, TakeOfName(request_.name, note_)};
   // A lease that has the lock by a kv/txn would wait for itself. Few do, so this looks only later.
   call_.exchange().After(std::chrono::milliseconds{200}, [this] {
     const KeyRecord* key = gateway_.feed().store.Find(KeySpace::kFlat, request_.name);
@@ -137,8 +133,7 @@ void Contender::Take() {
   call_.Act(std::move(action), [this](const OperationReply& reply) {
     const auto* leased = std::get_if<Leased>(&reply);
     if (leased == nullptr || !leased->taken) return then_({lease_});
-    if (request_.lease == 0 || call_.feed().level < kKeysLevel || !IsName(key_))
-      return then_({leased->lease});
+    if (!IsName(key_)) return then_({leased->lease});
     PutOwnerKey(*leased->taken);
   });
 }

@@ -28,7 +28,7 @@ class Contender {
     Revision created{};  // of its key
   };
 
-  // The exchange must keep it.
+  // The request must have a lease. The exchange must keep it.
   Contender(const Call& call, LockRequest request, std::string note, Then<Outcome> then);
   Contender(const Contender&) = delete;
   Contender& operator=(const Contender&) = delete;

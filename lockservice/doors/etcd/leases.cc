@@ -46,7 +46,7 @@ std::set<std::string> KeysOf(const KeyPage& stored, const SessionView& session, 
 void AnswerWithKeysNow(const Call& call, LeaseId lease, LeaseResponse response,
                        const SessionView& session) {
   const ReadKeys of_lease{.list = {.detail = KeyDetail::kWithoutBytes}, .lease = lease};
-  const auto stored = call.feed().level >= kKeysLevel ? call.ListKeysNow(of_lease) : KeyPage{};
+  const auto stored = call.ListKeysNow(of_lease);
   if (!stored.has_value()) return call.Fail(stored.error());
   const std::set<std::string> keys = KeysOf(*stored, session, response.id);
   response.keys.assign(keys.begin(), keys.end());

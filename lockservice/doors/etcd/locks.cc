@@ -173,13 +173,11 @@ void Lock(const Call& call, LockRequest request) {
   if (const paxos::Status valid = ValidateName(longest.Text()); !valid.ok())
     return call.Fail(valid.Annotate("the lock's key, which is its name, a slash and its lease"));
   request.value.clear();
-  if (request.lease == 0 && call.feed().level >= kKeysLevel)
-    return LockInNewLease(call, request.name);
-  const Renewer renewer = request.lease == 0 ? Renewer::kDoor : Renewer::kClient;
-  const auto then = [call, name = request.name, renewer](const Contender::Outcome& outcome) {
+  if (request.lease == 0) return LockInNewLease(call, request.name);
+  const auto then = [call, name = request.name](const Contender::Outcome& outcome) {
     if (outcome.fault == EditFault::kFull) return GiveBackAndRefuse(call, name, outcome);
     if (!outcome.taken || outcome.fault != EditFault::kNone)
-      return AnswerIfHeld(call, name, outcome.lease, renewer);
+      return AnswerIfHeld(call, name, outcome.lease, Renewer::kClient);
     call.Answer(
         LockResponse{call.Head(outcome.taken->token), OwnerKeyOf(call, name, outcome.lease)});
   };
@@ -194,12 +192,9 @@ void Unlock(const Call& call, UnlockRequest request) {
 void Campaign(const Call& call, LockRequest request) {
   const paxos::Status valid = ValidateName(OwnerKey{request.name, 0}.Text());
   if (!valid.ok()) return call.Fail(valid);
-  call.WithKeys([call, request = std::move(request)](bool has_keys) {
-    if (!has_keys) return call.RefuseBeforeUpgrade();
-    if (request.lease != 0) return WaitForOffice(call, request, Renewer::kClient);
-    call.Open(kTtlWithoutLease, "", [call, request](LeaseId lease) {
-      WaitForOffice(call, {request.name, call.IdOf(lease), request.value}, Renewer::kDoor);
-    });
+  if (request.lease != 0) return WaitForOffice(call, request, Renewer::kClient);
+  call.Open(kTtlWithoutLease, "", [call, request = std::move(request)](LeaseId lease) {
+    WaitForOffice(call, {request.name, call.IdOf(lease), request.value}, Renewer::kDoor);
   });
 }
 
@@ -220,7 +215,6 @@ void Resign(const Call& call, Proclamation request) {
 
 void ShowLeader(const Call& call, LockRequest request) {
   call.CatchUp([call, name = std::move(request.name)] {
-    if (call.feed().level < kKeysLevel) return call.RefuseBeforeUpgrade();
     const ListKeys oldest = OldestBelow(name);
     call.WhenMayWalk(call.CostOf(oldest.span), [call, oldest] {
       const paxos::Result<KeyPage> page = FindLeader(call, oldest, {});
@@ -233,7 +227,6 @@ void ShowLeader(const Call& call, LockRequest request) {
 
 void Observe(const Call& call, LockRequest request) {
   call.CatchUp([call, name = std::move(request.name)] {
-    if (call.feed().level < kKeysLevel) return call.RefuseBeforeUpgrade();
     call.exchange().Keep<Observer>(call, name).Tell(call.feed().revision);
   });
 }

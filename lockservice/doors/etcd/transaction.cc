@@ -69,8 +69,7 @@ class Transaction {
     const auto may_write = [](const EditStep& step) {
       return std::holds_alternative<PutKey>(step) || std::holds_alternative<DeleteKeys>(step);
     };
-    const bool has_keys = call_.feed().level >= kKeysLevel;
-    (has_keys && std::ranges::any_of(translation_.steps(), may_write)) ? Run() : RunAfresh();
+    std::ranges::any_of(translation_.steps(), may_write) ? Run() : RunAfresh();
   }
 
  private:
@@ -128,7 +127,7 @@ class Transaction {
     Rehearsal rehearsal(call_, translation_, changed_);
     if (!rehearsal.trouble().ok()) return Fail(rehearsal.trouble());
     const bool joins_recipe = translation_.claiming() && translation_.claiming()->is_recipe;
-    const bool writes = rehearsal.writes() || (joins_recipe && call_.feed().level >= kKeysLevel);
+    const bool writes = rehearsal.writes() || joins_recipe;
     if (writes && std::exchange(has_asked_for_room_, false)) call_.exchange().GiveBackRoom();
     if (!is_fresh_ && (!writes || rehearsal.depends_on_holds())) return RunAfresh();
     const auto* deletion = OnlyWriteOf<DeleteKeys>(translation_);
@@ -137,9 +136,6 @@ class Transaction {
       return FreeWithoutKey(rehearsal, deletion->span.first);
     if (IsHeldBelow(rehearsal)) return call_.Refuse(Code::kFailedPrecondition, kHeldBelow);
     if (!writes) return AnswerRead(rehearsal);
-    if (call_.feed().level < kKeysLevel) {
-      return TriesOneLock() ? TakeWithoutKey() : call_.RefuseBeforeUpgrade();
-    }
     if (!translation_.pasts().empty())
       return call_.RefuseUnoffered("A kv/txn that writes cannot read a past revision");
     if (rehearsal.rests_on_a_hold()) {
@@ -197,8 +193,6 @@ class Transaction {
   }
 
   void Fail(const paxos::Status& why) const {
-    if (call_.feed().level < kKeysLevel && why.code() == paxos::ErrorCode::kUnavailable)
-      return call_.RefuseBeforeUpgrade();
     if (why.code() != paxos::ErrorCode::kNotFound) return call_.Fail(why);
     call_.Refuse(Code::kOutOfRange, "etcdserver: mvcc: required revision has been compacted");
   }

@@ -1,8 +1,8 @@
-// Carries out a transaction, at every machine level. It is rehearsed on this server's state first,
-// and becomes an edit only if it writes.
+// Carries out a transaction. It is rehearsed on this server's state first, and becomes an edit only
+// if it writes.
 //
-// Some holds have no key: those from below kKeysLevel, those of lock/lock without a lease, and
-// those whose key had no room. The transactions that take and free one lock work on these too.
+// Some holds have no key: those from below kKeysLevel, and those whose key had no room. The
+// transactions that take and free one lock work on these too.
 #pragma once
 
 #include "lockservice/doors/etcd/call.h"

@@ -60,8 +60,7 @@ class Watches {
       const WatchRequest& next = waiting_.front();
       if (next.create && fresh == 0 &&
           (next.create->start_revision <= 0 ||
-           RevisionOf(next.create->start_revision) > call_.feed().revision ||
-           call_.feed().level < kKeysLevel))
+           RevisionOf(next.create->start_revision) > call_.feed().revision))
         return call_.CatchUp([this, count = waiting_.size()] { TakeWaiting(count); });
       if (next.create) Create(*next.create);
       if (next.progress) ReportProgress({kNoWatcher});
@@ -71,7 +70,6 @@ class Watches {
   }
 
   void Create(const WatchCreation& asked) {
-    if (call_.feed().level < kKeysLevel) return call_.RefuseBeforeUpgrade();
     const KeySpan span =
         SpanOf(asked.key.empty() ? std::string(1, '\0') : asked.key, asked.range_end);
     if (std::string why = WhyNot(asked, span); !why.empty()) {

@@ -200,7 +200,6 @@ KeyFeed ClusterGateway::feed() const {
           server_.locks().oldest_revision(),
           server_.locks().key_store(),
           server_.locks().events(),
-          server_.node().replica().learner().position().levels.machine,
           server_.locks().redis_master(),
           server_.locks().first_token()};
 }
@@ -252,17 +251,13 @@ Pending ClusterGateway::Refuse(paxos::Result<OperationReply> why) {
   return {*this, last_id_};
 }
 
-bool ClusterGateway::has_leases() const {
-  return server_.node().replica().learner().position().levels.machine >= kLeasesLevel;
-}
-
 paxos::Status ClusterGateway::CheckReady() const {
   using paxos::ErrorCode;
   if (leader_changes_ == 0 || (is_cut_off_ && !leader_))
     return {ErrorCode::kUnavailable, "this server knows no leader; nothing was done"};
   if (is_cut_off_)
     return {ErrorCode::kUnavailable, "this server is cut off from the majority; nothing was done"};
-  return server_.CheckHasLeases();
+  return server_.CheckFloor();  // [U1] so no door needs to know of levels
 }
 
 Budget& ClusterGateway::BudgetOf(Kind kind) {

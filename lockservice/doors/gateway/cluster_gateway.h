@@ -83,7 +83,6 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   [[nodiscard]] const DoorCounts& counts(Door door) const {
     return counts_.at(static_cast<std::size_t>(door));
   }
-  [[nodiscard]] bool has_leases() const;
   [[nodiscard]] std::uint64_t leader_changes() const { return leader_changes_; }
 
  private:

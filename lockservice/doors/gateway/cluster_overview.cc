@@ -36,7 +36,6 @@ ServerFacts ClusterOverview::facts() const {
                     .values = server_.locks().value_count(),
                     .value_bytes = server_.locks().value_bytes(),
                     .age = totals.age,
-                    .has_rewrites = replica.learner().position().levels.machine >= kRenewalsLevel,
                     .member_role = self != nullptr ? std::optional(self->role) : std::nullopt,
                     .leader_changes = gateway_.leader_changes()};
   facts.read_lease = facts.status.whole->read_lease;

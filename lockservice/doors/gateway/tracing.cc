@@ -40,12 +40,10 @@ void ExpireIfDestroyedByAnother(const LockTable& table, const Caller& caller, Le
 bool PrepareForTracing(const Server& server, const Caller& caller, LeaseCall& call,
                        std::size_t bytes) {
   const paxos::Replica& replica = server.node().replica();
-  const std::uint32_t level = replica.learner().position().levels.machine;  // [U1]
-  const bool records_force =
-      level >= kForceLevel && bytes <= std::min(kTracedBytesMax, replica.options().batch_bytes_max);
+  const bool records_force = bytes <= std::min(kTracedBytesMax, replica.options().batch_bytes_max);
   if (records_force) ExpireIfDestroyedByAnother(server.locks(), caller, call);
   return (records_force && lockservice::detail::MayBeForce(call)) ||
-         (LeasesOpenedBy(call.action) > 0 && level >= kOriginsLevel);
+         LeasesOpenedBy(call.action) > 0;
 }
 
 // Built in place, since moving an operation costs as much as encoding it.

@@ -83,7 +83,7 @@ void EditUnderGuard(const Steps& steps, EditKeys edit, LeaseId believed, Then<Ed
 }
 
 void Contest(const Steps& steps, const std::set<LeaseId>& leases, const Then<>& then) {
-  if (leases.empty() || steps.feed().level < kContendersLevel) return then();  // [U1]
+  if (leases.empty()) return then();
   const auto left = std::make_shared<std::size_t>(leases.size());
   for (const LeaseId lease : leases) {
     steps.Act(ContestLease{{lease}}, [left, then](const OperationReply& /*reply*/) {

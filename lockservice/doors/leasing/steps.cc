@@ -63,15 +63,11 @@ std::optional<Sight> Steps::Glance(const std::string& name) const {
 paxos::Result<std::optional<KeyRecord>> Steps::FindKey(const std::string& name) const {
   paxos::Result<KeyPage> page = gateway().PeekKeys(exchange_->caller(), {.list = {{name}}});
   if (!page.has_value()) return page.error();
-  if (page->keys.empty() || feed().level < kKeysLevel) return std::optional<KeyRecord>();
+  if (page->keys.empty()) return std::optional<KeyRecord>();
   return std::optional(std::move(page->keys.front()));
 }
 
 paxos::Result<KeyPage> Steps::ListKeysNow(ReadKeys read) const {
-  if (feed().level < kKeysLevel) {
-    return paxos::Status(paxos::ErrorCode::kUnavailable,
-                         "keys need all servers of the cluster to be upgraded");
-  }
   read.weight_max = kListingBytesMax;
   paxos::Result<KeyPage> page = gateway().PeekKeys(exchange_->caller(), read);
   const bool is_cut = page.has_value() && page->more &&
@@ -108,11 +104,6 @@ void Steps::CatchUp(Then<> then) const {
   exchange_->CatchUp(GetTotals{}, [then = std::move(then)](const ReadResult& /*read*/) { then(); });
 }
 
-void Steps::WithKeys(Then<bool> then) const {
-  if (feed().level >= kKeysLevel) return then(true);
-  CatchUp([*this, then = std::move(then)] { then(feed().level >= kKeysLevel); });
-}
-
 void Steps::Edit(EditKeys edit, LeaseId believed, Then<Edited> then,
                  Then<paxos::Status> on_error) const {
   auto on_reply = [*this, believed, sent = Now(), then = std::move(then)](const auto& reply) {
@@ -130,10 +121,6 @@ void Steps::Edit(EditKeys edit, LeaseId believed, Then<Edited> then,
 
 void Steps::Act(LeaseAction action, Then<OperationReply> then) const {
   Send({{}, std::move(action)}, std::move(then));
-}
-
-void Steps::CloseForItsTenant(const LeaseFacts& lease, Then<OperationReply> then) const {
-  Send({lease.tenant, CloseLease{lease.id}}, std::move(then));
 }
 
 void Steps::Send(LeaseCall call, Then<OperationReply> then, Then<paxos::Status> on_error) const {

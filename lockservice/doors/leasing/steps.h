@@ -85,8 +85,7 @@ class Steps {
   // From this server's own state.
   [[nodiscard]] std::optional<Sight> Glance(const std::string& name) const;
 
-  // Likewise. Below kKeysLevel the first finds no key, and the second gives kUnavailable. It gives
-  // no page that is cut short by its size.
+  // Likewise. The second gives no page that is cut short by its size.
   [[nodiscard]] paxos::Result<std::optional<KeyRecord>> FindKey(const std::string& name) const;
   [[nodiscard]] paxos::Result<KeyPage> ListKeysNow(ReadKeys read) const;
   // What it takes to list the span, at a past revision or with 0 as it is, in bytes of keys. It
@@ -102,8 +101,6 @@ class Steps {
   void WaitFor(paxos::CommandIndex index, Then<> then) const {
     exchange_->WaitFor(index, std::move(then));
   }
-  // Says whether the log has reached kKeysLevel, also at a server that is behind.
-  void WithKeys(Then<bool> then) const;
 
   // If the edit makes its client believe in a lease, an answer that is late comes only while that
   // lease is alive. If the gateway gives an error, `on_error` is called in place of Fail.
@@ -111,8 +108,6 @@ class Steps {
             Then<paxos::Status> on_error = nullptr) const;
   // Fails if the lease is another tenant's. A take may wait for as long as the client does.
   void Act(LeaseAction action, Then<OperationReply> then) const;
-  // Of another user's Consul session. Only an administrator may.
-  void CloseForItsTenant(const LeaseFacts& lease, Then<OperationReply> then) const;
 
   // After these two, the lease lasts for the TTL that was asked, counted from the call of `then`.
   void Open(std::chrono::milliseconds asked, std::string label, Then<LeaseId> then) const;

@@ -39,14 +39,7 @@ void Steps::Send(Operation operation, Then<OperationReply> then) {
 }
 
 void Steps::Act(LeaseAction action, Then<OperationReply> then, Tenant forced) {
-  LeaseCall call{std::move(forced), std::move(action)};
-  if (NeedsHoldersLevel(call) && client_.gateway().feed().level < kHoldersLevel) {  // [U1]
-    const paxos::Status ready = client_.gateway().CheckReady();
-    return Fail(ready.ok()
-                    ? paxos::Status(paxos::ErrorCode::kUnavailable, std::string(kNotUpgraded))
-                    : ready);
-  }
-  Send(std::move(call), std::move(then));
+  Send(LeaseCall{std::move(forced), std::move(action)}, std::move(then));
 }
 
 void Steps::ActAll(std::vector<LeaseAction> actions, Then<std::vector<OperationReply>> then,

@@ -153,10 +153,6 @@ void Connection::Greet(Reader in) {
     return Close("it is not admitted");
   }
   if (!gateway_.CheckReady().ok()) return Close("this server is not ready");
-  if (gateway_.feed().level < kKeysLevel) {
-    Warn("was closed, since not all servers of the cluster are upgraded");
-    return Close("there are no keys");
-  }
   if (id == LeaseId{} && !MayTake() && !HasRoomForStranger()) {
     Warn("was closed, since too many clients have opened a session and left without a login");
     return Close("there is no room for its session");

@@ -15,8 +15,7 @@ bool IsFourLetterWord(std::string_view bytes) {
 std::string AnswerFourLetters(std::string_view word, const DoorContext& context) {
   const std::string version = "3.8.0-quorate";
   const ServerFacts facts = context.overview.facts();
-  const bool is_ready = facts.verdict().is_ready && context.gateway.CheckReady().ok() &&
-                        context.gateway.feed().level >= kKeysLevel;
+  const bool is_ready = facts.verdict().is_ready && context.gateway.CheckReady().ok();
   if (word == "ruok") return "imok";
   if (word == "isro") return is_ready ? "rw" : "null";
   if (word == "envi") return "Environment:\nzookeeper.version=" + version + "\n";

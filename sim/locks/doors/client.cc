@@ -290,9 +290,6 @@ void DoorClient::OnMessage(const Line& from, const std::string& bytes) {
     failures_ = answer->kind >= kNothingDone
                     ? failures_ + 1
                     : int{answer->kind == kBusy || answer->kind == kQueued};
-    // [U1] The level stays if a member has died before its upgrade.
-    if (is_winding_down_ && answer->kind == kRefused)
-      is_done_ = cluster().invariants().log().levels().machine < dialect_.level;
     const bool did_nothing = answer->kind == kNothingDone || answer->kind == kRefused;
     if (answer->kind == kUnknown || (did_nothing && (request_->is_repeated || is_winding_down_)))
       DropRequest();

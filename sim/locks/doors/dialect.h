@@ -131,9 +131,8 @@ struct Dialect {
   std::optional<DoorAnswer> (*hear)(DoorStep step, const DoorAttempt& attempt,
                                     std::string_view bytes) = nullptr;
   std::unique_ptr<Carrier> (*make_carrier)() = nullptr;
-  std::uint32_t level = lockservice::kLeasesLevel;  // below it, the door grants it nothing
-  bool can_try = true;                              // otherwise it always waits
-  bool sends_again = true;                          // after a broken connection
+  bool can_try = true;      // otherwise it always waits
+  bool sends_again = true;  // after a broken connection
 };
 
 Dialect RedisDialect();

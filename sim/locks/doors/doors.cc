@@ -71,9 +71,11 @@ void DoorWorld::OnHeal() {
   for (const auto& [kind, probe] : probes_) probe->WindDown();
 }
 
-// [U1] The doors stay shut if a member has died before its upgrade.
+// [U1] Without the class `floor`, the doors stay shut if a member has died before its upgrade. With
+// it, the world checks that the log reaches the floor.
 std::string DoorWorld::WhyNotSettled() const {
-  if (wires_.cluster().invariants().log().levels().machine < lockservice::kLeasesLevel) return "";
+  if (wires_.cluster().invariants().log().levels().machine < lockservice::kLockTableFloor)
+    return "";
   for (const DoorClient& client : clients_)
     if (!client.IsDone()) return "client " + ShortText(client.id()) + " gets no lock at its door";
   for (const ZooKeeperClient& client : zookeeper_clients_)

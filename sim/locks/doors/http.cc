@@ -233,7 +233,6 @@ std::string SayAsMutex(DoorStep step, DoorAttempt& attempt, Random& random) {
 }
 
 DoorAnswer UnderstandAsMutex(DoorStep step, const DoorAttempt& attempt, const HttpAnswer& answer) {
-  if (answer.Says("Until all servers of the cluster are upgraded")) return {kRefused};
   if (answer.status == 200 && step == DoorStep::kRelease) return {kYes};
   if (answer.status != 200 || (step != DoorStep::kTry && step != DoorStep::kAskToken))
     return UnderstandEtcd(step, attempt, answer);
@@ -273,7 +272,6 @@ DoorSight SightOfLeader(const HttpAnswer& answer) {
 
 DoorAnswer UnderstandAsCandidate(DoorStep step, const DoorAttempt& attempt,
                                  const HttpAnswer& answer) {
-  if (answer.Says("Until all servers of the cluster are upgraded")) return {kRefused};
   if (answer.Says("election: not leader")) return {kLost};
   if (answer.Says("election: no leader")) return {attempt.is_held ? kLost : kYes};
   if (answer.status != 200) return UnderstandEtcd(step, attempt, answer);
@@ -398,8 +396,7 @@ Dialect MutexDialect() {
           .has_whole_seconds = true,
           .say = SayAsMutex,
           .hear = HearOverHttp<UnderstandAsMutex>,
-          .make_carrier = MakeGrpcCarrier,
-          .level = lockservice::kKeysLevel};
+          .make_carrier = MakeGrpcCarrier};
 }
 
 Dialect ElectionDialect() {
@@ -410,7 +407,6 @@ Dialect ElectionDialect() {
           .has_whole_seconds = true,
           .say = SayAsCandidate,
           .hear = HearOverHttp<UnderstandAsCandidate>,
-          .level = lockservice::kKeysLevel,
           .can_try = false};
 }
 

@@ -242,7 +242,7 @@ class KeyDisputeProbe final : public CallingProbe {
   void Begin() override {
     name_ = NewName("disputed");
     is_at_etcd_ = random().Chance(1, 3);
-    has_level_ = HasLevel(lockservice::kForceLevel);  // U1
+    has_floor_ = HasFloor();  // U1
     holders_ = 0;
     StayFor(seconds{12});
     TakeWhenFree();
@@ -274,12 +274,11 @@ class KeyDisputeProbe final : public CallingProbe {
                      : HttpRequestOf("DELETE /v1/kv/" + name_),
          [this](const HttpAnswer& answer) {
            is_refused_ = answer.status == 501;
-           if (has_level_ && IsCalm()) {
+           if (has_floor_ && IsCalm()) {
              PAXOS_CHECK("INV-36", !is_refused_ || follows_crash_, name_, is_at_etcd_);
              if (follows_refusal_) CountJudged();
            }
-           if (is_refused_ && !is_at_etcd_ && IsCalm() && HasLevel(lockservice::kTakeoversLevel) &&
-               random().Chance(1, 2))
+           if (is_refused_ && !is_at_etcd_ && IsCalm() && HasFloor() && random().Chance(1, 2))
              return AcquireAgain();
            if (!is_refused_ || random().Chance(1, 2)) return EndLease();
            Call(LeaseRequestOf("keepalive", "renew"),
@@ -318,7 +317,7 @@ class KeyDisputeProbe final : public CallingProbe {
   std::string lease_;
   std::uint64_t holders_ = 0;
   bool is_at_etcd_ = false;
-  bool has_level_ = false;
+  bool has_floor_ = false;
   // ---- of the present holder
   bool is_refused_ = false;
   bool follows_refusal_ = false;

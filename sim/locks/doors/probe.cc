@@ -23,8 +23,8 @@ void DoorProbe::ThinkUntilNextRace() {
   ThinkFor(setting_.wires.DrawTimeToBeat(random_, milliseconds{700}));
 }
 
-bool DoorProbe::HasLevel(std::uint32_t level) const {
-  return cluster().invariants().log().levels().machine >= level;
+bool DoorProbe::HasFloor() const {
+  return cluster().invariants().log().levels().machine >= lockservice::kLockTableFloor;
 }
 
 std::string DoorProbe::NewName(const std::string& prefix) {

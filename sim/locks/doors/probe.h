@@ -56,7 +56,8 @@ class DoorProbe : public ClientHost, public LockSpectator {
   [[nodiscard]] Random& random() { return random_; }
   // No fault has happened since it dialed.
   [[nodiscard]] bool IsCalm() const { return judge().IsCalmSince(dialed_); }
-  [[nodiscard]] bool HasLevel(std::uint32_t level) const;
+  // [U1] The log has reached the level below which the doors are shut.
+  [[nodiscard]] bool HasFloor() const;
   // A word that no client has used yet.
   std::string NewName(const std::string& prefix);
   // The last command that was acknowledged before the latest Send.

@@ -68,7 +68,7 @@ return redis.call('incr', KEYS[2]))";
   void Act() override {
     note_ = NewName("fenced");
     number_ = 0;
-    has_level_ = HasLevel(lockservice::kForceLevel);  // U1
+    has_floor_ = HasFloor();  // U1
     const char* name = random().Chance(1, 2) ? "fenced-a" : "fenced-b";
     Send(RespOf({"EVAL", kScript, "2", name, "/fence", note_}));
   }
@@ -80,7 +80,7 @@ return redis.call('incr', KEYS[2]))";
   }
 
   std::size_t Hear(std::string_view bytes, std::size_t /*connection*/) override {
-    PAXOS_CHECK("INV-22", !bytes.starts_with('-') || !has_level_ || !IsCalm(), bytes);
+    PAXOS_CHECK("INV-22", !bytes.starts_with('-') || !has_floor_ || !IsCalm(), bytes);
     if (!bytes.starts_with('-') && bytes != "$-1\r\n") {
       PAXOS_CHECK("INV-38", number_ > 0 && bytes == fmt::format(":{}\r\n", number_), number_,
                   bytes);
@@ -93,7 +93,7 @@ return redis.call('incr', KEYS[2]))";
   std::string note_;
   std::uint64_t grants_ = 0;
   std::uint64_t number_ = 0;  // of the grant with `note_`; 0: there is none
-  bool has_level_ = false;
+  bool has_floor_ = false;
 };
 
 // [INV-38] A compare-and-swap of etcd or Consul replaces only the value that it has compared, and

@@ -177,10 +177,6 @@ std::string SayWithMulti(DoorStep step, DoorAttempt& attempt, Random& random) {
   return RespOf(words);
 }
 
-bool IsTooEarly(std::string_view bytes) {
-  return bytes.find(lockservice::kNotUpgraded) != std::string_view::npos;
-}
-
 std::optional<DoorAnswer> HearWithMulti(DoorStep step, const DoorAttempt& attempt,
                                         std::string_view bytes) {
   if (IsInMulti(attempt)) {
@@ -193,7 +189,6 @@ std::optional<DoorAnswer> HearWithMulti(DoorStep step, const DoorAttempt& attemp
       return DoorAnswer{kRefused};
     }
   }
-  if (IsTooEarly(bytes)) return DoorAnswer{kRefused};
   if (bytes.starts_with("*1\r\n")) bytes.remove_prefix(4);
   if (!IsInMulti(attempt) && step != DoorStep::kLook) {
     if (bytes.find("is no cache") != std::string_view::npos) return DoorAnswer{kLost};
@@ -246,7 +241,6 @@ std::string SayAsHolder(DoorStep step, DoorAttempt& attempt, Random& random) {
 // release that is sent again gets the first one's answer, so it shows nothing of the present.
 std::optional<DoorAnswer> HearAsHolder(DoorStep step, const DoorAttempt& attempt,
                                        std::string_view bytes) {
-  if (IsTooEarly(bytes)) return DoorAnswer{kRefused};
   if (bytes.starts_with('-') || (step != DoorStep::kTry && step != DoorStep::kRelease))
     return UnderstandRedis(step, attempt, bytes);
   if (step == DoorStep::kRelease)
@@ -328,7 +322,6 @@ std::string SayInLua(DoorStep step, DoorAttempt& attempt, Random& random) {
 
 std::optional<DoorAnswer> HearFromLua(DoorStep step, const DoorAttempt& attempt,
                                       std::string_view bytes) {
-  if (IsTooEarly(bytes)) return DoorAnswer{kRefused};
   if (step == DoorStep::kRetime && bytes.find("a lock that is broken") != std::string_view::npos)
     return DoorAnswer{kLost};
   return UnderstandRedis(step, attempt, bytes);
@@ -362,7 +355,6 @@ Dialect MultiDialect() {
   dialect.name = "multi";
   dialect.say = SayWithMulti;
   dialect.hear = HearWithMulti;
-  dialect.level = lockservice::kHoldersLevel;
   return dialect;
 }
 
@@ -372,8 +364,7 @@ Dialect HoldersDialect() {
           .port = DoorPort::kRedis,
           .steps = {kRetime, kRetime, kRetime, kAskTime, kLook, kMeddle},
           .say = SayAsHolder,
-          .hear = HearAsHolder,
-          .level = lockservice::kHoldersLevel};
+          .hear = HearAsHolder};
 }
 
 Dialect FairDialect() {
@@ -391,7 +382,6 @@ Dialect LuaDialect() {
   std::erase(dialect.steps, DoorStep::kAdd);
   dialect.say = SayInLua;
   dialect.hear = HearFromLua;
-  dialect.level = lockservice::kContendersLevel;
   return dialect;
 }
 

@@ -38,7 +38,7 @@ return redis.call('set', name, ARGV[1], 'px', 1500))";
   struct Tokens {
     Token before{};  // the last one that the lock had with another value
     std::set<Token> with_it{};
-    bool has_level = false;
+    bool has_floor = false;
     CommandIndex written{};
   };
 
@@ -66,7 +66,7 @@ return redis.call('set', name, ARGV[1], 'px', 1500))";
                  const SessionSpec::Outcome& /*outcome*/) override {
     const std::optional<lockservice::Holder> holder = spec().OldestOn(kName);
     if (!holder) return;
-    const Tokens fresh{newest_, {}, HasLevel(lockservice::kTakeoversLevel), spec().index()};  // U1
+    const Tokens fresh{newest_, {}, HasFloor(), spec().index()};  // U1
     const auto [tokens, is_new] = tokens_.try_emplace(holder->note, fresh);
     if (is_new && is_rewriting_ && holder->note == value_)
       PAXOS_CHECK("INV-45", holder->token == newest_, value_, holder->token, newest_);
@@ -78,7 +78,7 @@ return redis.call('set', name, ARGV[1], 'px', 1500))";
       const Token told{std::stoull(std::string(bytes.substr(1)))};
       const Tokens& tokens = tokens_.at(value_);
       PAXOS_CHECK("INV-30", tokens.with_it.contains(told), value_, told);
-      PAXOS_CHECK("INV-45", told > tokens.before || !tokens.has_level, value_, told);
+      PAXOS_CHECK("INV-45", told > tokens.before || !tokens.has_floor, value_, told);
       CountJudged();
     }
     PAXOS_CHECK("INV-30", bytes != "+OK\r\n" || tokens_.contains(value_), value_);
@@ -87,8 +87,7 @@ return redis.call('set', name, ARGV[1], 'px', 1500))";
         is_asking_ && bytes == "$-1\r\n" && tokens_.at(value_).written <= asked();
     PAXOS_CHECK("INV-30", !says_lost || !IsHeldWithValue(), value_);
     const bool has_failed = bytes.starts_with('-') && bytes.find("--redis-del") == bytes.npos;
-    PAXOS_CHECK("INV-22", !has_failed || !IsCalm() || !HasLevel(lockservice::kTakeoversLevel),
-                bytes);
+    PAXOS_CHECK("INV-22", !has_failed || !IsCalm() || !HasFloor(), bytes);
     random().Chance(1, 2) ? ThinkUntilNextRace() : Think();
     return bytes.size();
   }
@@ -121,9 +120,9 @@ return redis.call('set', KEYS[1], ARGV[1], 'px', 900))";
 
   void Act() override {
     asked_at_ = cluster().now();
-    has_level_ = HasLevel(lockservice::kTakeoversLevel);  // U1
+    has_floor_ = HasFloor();  // U1
     is_releasing_ = false;
-    Send(has_level_ && random().Chance(1, 2) ? RespOf({"EVAL", kTakeOrRenew, "1", name_, "pooled"})
+    Send(has_floor_ && random().Chance(1, 2) ? RespOf({"EVAL", kTakeOrRenew, "1", name_, "pooled"})
                                              : RespOf({"SET", name_, "pooled", "NX", "PX", "900"}),
          taker_);
   }
@@ -142,7 +141,7 @@ return redis.call('set', KEYS[1], ARGV[1], 'px', 900))";
 
   void SendRelease() {
     is_releasing_ = true;
-    is_shortening_ = has_level_ && random().Chance(1, 4);
+    is_shortening_ = has_floor_ && random().Chance(1, 4);
     if (is_shortening_) return Send(RespOf({"PEXPIRE", name_, "40"}), taker_);
     const std::string plain = RespOf({"DEL", name_});
     const std::array ways{plain, RespOf({"MULTI"}) + plain + RespOf({"EXEC"}),
@@ -157,7 +156,7 @@ return redis.call('set', KEYS[1], ARGV[1], 'px', 900))";
     if (bytes.starts_with('+')) return bytes.find('\n') + 1;
     const bool is_refused = bytes.find("may be late") != std::string_view::npos;
     // Under faults, a lock may expire before its release comes, or before a refusal is recorded.
-    const bool is_calm = judge().IsCalmSince(asked_at_) && has_level_;
+    const bool is_calm = judge().IsCalmSince(asked_at_) && has_floor_;
     PAXOS_CHECK("INV-36", !is_refused || may_have_died_ || !is_calm, name_);
     if (is_calm && !may_have_died_) CountJudged();
     const bool has_failed = !is_refused && bytes.find("-ERR") != std::string_view::npos;
@@ -176,7 +175,7 @@ return redis.call('set', KEYS[1], ARGV[1], 'px', 900))";
 
   std::string name_ = NewName("disputed");
   Time asked_at_{};
-  bool has_level_ = false;
+  bool has_floor_ = false;
   bool is_releasing_ = false;
   bool is_shortening_ = false;
   bool is_plain_ = false;

@@ -38,7 +38,7 @@ class HoldEndProbe : public CallingProbe {
 
  private:
   void OnGranted(const std::string& name, const lockservice::Holder& holder) final {
-    if (HasLevel(lockservice::kForceLevel)) lasting_.emplace_back(name, holder.token);
+    if (HasFloor()) lasting_.emplace_back(name, holder.token);
   }
 
   void OnCommand(CommandIndex index, const GlobalLog::Numbered& /*command*/,
@@ -81,7 +81,7 @@ class LostTryProbe final : public HoldEndProbe {
   void Begin() override {
     if (shown_ != nullptr) return Watch();
     name_ = DoorLockName(random().Below(options().names));
-    if (!HasLevel(lockservice::kForceLevel) || !spec().OldestOn(name_)) return Think();
+    if (!HasFloor() || !spec().OldestOn(name_)) return Think();
     Call(EtcdGrantOf(seconds{1}), [this](const HttpAnswer& opened) {
       if (!spec().OldestOn(name_)) return Think();
       Call(EtcdTryOf(name_, opened.Needed("/ID")), [this](const auto& tried) { OnTried(tried); });
@@ -136,7 +136,7 @@ class QueryProbe final : public HoldEndProbe {
 
  private:
   void Begin() override {
-    if (!HasLevel(lockservice::kForceLevel)) return Think();  // U1
+    if (!HasFloor()) return Think();  // U1
     std::string line = "GET /v1/kv/" + name_;
     names_index_ = index_ != CommandIndex{} && random().Chance(2, 3);
     if (names_index_) {

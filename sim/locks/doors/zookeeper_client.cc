@@ -78,12 +78,13 @@ void ZooKeeperClient::OnLinkDown(Instant now, LinkId link) {
 }
 
 void ZooKeeperClient::OnConnectionLost(Instant now) {
-  const bool has_keys = cluster().invariants().log().levels().machine >= lockservice::kKeysLevel;
+  const bool has_floor =
+      cluster().invariants().log().levels().machine >= lockservice::kLockTableFloor;
   const bool has_stalled = stalls_until_ + session_.timeout > wire_->heard;
-  if (has_keys && wire_->is_greeted && !has_stalled && IsSessionAlive())
+  if (has_floor && wire_->is_greeted && !has_stalled && IsSessionAlive())
     judge_.OnConnectionLost(*this, wire_->dialed);
   // [U1] The level stays if a member has died before its upgrade.
-  is_done_ = is_winding_down_ && !has_keys;
+  is_done_ = is_winding_down_ && !has_floor;
   Disconnect(now);
 }
 

@@ -199,7 +199,7 @@ TEST_F(LockKindsTest, S10_CallsOfOneOwnerReenter) {
   EXPECT_TRUE(ReplyAs<Taken>(bob->Call(take, {kNoWait})).IsDenied(Denial::kBusy));
 }
 
-// The level of the log stays low until the third server has run.
+// The third server has never run.
 class MissingServerTest : public SessionsFixture {
  protected:
   std::size_t NodeCount() const override { return 3; }
@@ -210,11 +210,9 @@ class MissingServerTest : public SessionsFixture {
   }
 };
 
-TEST_F(MissingServerTest, S31_NewKindsWaitForTheUpgradeWhilePlainLocksWork) {
-  const std::jthread patient([&] { EXPECT_TRUE(ann->Take("b", {.mode = Mode::kShared})); });
+TEST_F(MissingServerTest, U1_AMajorityOfANewClusterGrantsAllKindsOfLocks) {
   EXPECT_TRUE(IsFree("a"));
-  EXPECT_EQ((*Session::Open(HastyOptions()))->Take("a", {.mode = Mode::kShared}).error(),
-            paxos::Status(ErrorCode::kOverloaded, "a: " + std::string(kNotUpgraded)));
+  EXPECT_TRUE(ann->Take("b", {.mode = Mode::kShared}));
   StartNode(2);
 }
 

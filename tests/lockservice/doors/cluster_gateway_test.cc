@@ -53,7 +53,7 @@ class GatewayTest : public testing::Test {
     EXPECT_TRUE(runtime_.RunUntil(condition, seconds{120}));
   }
   void AwaitService() {
-    Await([this] { return gateway_->has_leases() && gateway_->leader_changes() > 0; });
+    Await([this] { return gateway_->CheckReady().ok(); });
   }
   Pending Begin(Operation operation, Reply& reply, std::optional<paxos::Duration> wait_max = {}) {
     return gateway_->Call(kCaller, std::move(operation), wait_max,
@@ -271,12 +271,15 @@ TEST_F(GatewayTest, BoundsWhatIsPending) {
 
 class OlderLogTest : public GatewayTest {
  protected:
-  OlderLogTest() : GatewayTest(kObjectsLevel) {}
+  OlderLogTest() : GatewayTest(kLockTableFloor - 1) {}
 };
 
-TEST_F(OlderLogTest, U1_SaysThatNotAllServersAreUpgraded) {
+TEST_F(OlderLogTest, U1_NothingIsDoneBelowTheFloor) {
+  Await([this] { return server_.node().replica().learner().position().levels.machine > 1; });
   Await([this] { return gateway_->leader_changes() > 0; });
-  EXPECT_EQ(Call(Open("a", Queueing::kTry)).error().message(), kNotUpgraded);
+  EXPECT_EQ(gateway_->CheckReady().code(), ErrorCode::kUnavailable);
+  EXPECT_EQ(Call(Open("a", Queueing::kTry)).error(), gateway_->CheckReady());
+  EXPECT_FALSE(Look("a").holder);
 }
 
 }  // namespace lockservice::doors::cluster_gateway_test

@@ -51,11 +51,10 @@ class TableGateway final : public Gateway, public Overview {
   std::optional<paxos::Duration> age = paxos::Duration{};  // of the state that Peek reads
   paxos::Status failure{};  // of every call and read, while it is not ok
   paxos::Status failure_of_edits{};
+  // Lower it only to make the state of an old log. The real gateway is shut below the floor.
   paxos::Levels levels{paxos::kCoreLevel, kLockTableLevel};
-  ServerFacts shown{
-      .status = {.verdict =
-                     paxos::ServerVerdict{.state = paxos::ServerState::kServing, .is_ready = true}},
-      .has_rewrites = true};
+  ServerFacts shown{.status = {.verdict = paxos::ServerVerdict{
+                                   .state = paxos::ServerState::kServing, .is_ready = true}}};
   std::vector<Member> members{};
   paxos::MembersStatus listed{};
   paxos::Instant judged = paxos::kNever;
@@ -126,8 +125,8 @@ class TableGateway final : public Gateway, public Overview {
   }
   [[nodiscard]] Origin RecallOrigin(paxos::SessionId /*session*/) const override { return origin; }
   [[nodiscard]] KeyFeed feed() const override {
-    return {index_,         table.last_token(), table.oldest_revision(), table.key_store(),
-            table.events(), levels.machine,     table.redis_master(),    table.first_token()};
+    return {index_,         table.last_token(),   table.oldest_revision(), table.key_store(),
+            table.events(), table.redis_master(), table.first_token()};
   }
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override {
     asked_[++last_id_] = {.awaited = index, .on_applied = std::move(on_applied)};

@@ -59,8 +59,7 @@ void AddQueue(const LookedAt& lock, JsonObject& json) {
 bool HasUnknownTurns(const LookedAt& lock) {
   if (lock.detail.holds.empty() || !IsOfRecipe(lock.detail.holds.front().mode)) return false;
   const KeyFeed feed = lock.exchange.context().gateway.feed();
-  return feed.level < kContendersLevel ||
-         lockservice::detail::HasUnknownRecipe(feed.store, lock.name);
+  return lockservice::detail::HasUnknownRecipe(feed.store, lock.name);
 }
 
 bool IsReaderInRecipe(const Exchange& exchange, const std::string& name, Token token) {

@@ -114,7 +114,7 @@ std::vector<LeaseAction> ReportDisputes(Client& client, const Rehearsal& rehears
   std::vector<LeaseAction> contests;
   for (const std::string& name : left) {
     const LeaseView lock = view_of(name);
-    // [U1] A lease that knows its last renewal proves that all servers know the call.
+    // [U1] A lease from below kRenewalsLevel is not contested until it is renewed.
     if (may_be_holder && IsOfTenant(lock, client.steps.caller()) &&
         lock.lease->renewed != paxos::CommandIndex{})
       contests.emplace_back(ContestLease{{lock.lease->id}});

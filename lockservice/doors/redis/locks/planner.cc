@@ -8,7 +8,7 @@
 namespace lockservice::doors::redis {
 namespace {
 
-// [U1] If so, all servers know the actions of kRenewalsLevel.
+// [U1] A lease from below kRenewalsLevel does not know its last renewal until it is renewed.
 bool IsOfRenewalsLevel(const LeaseView& view) {
   return view.lease && view.lease->renewed != paxos::CommandIndex{};
 }
@@ -210,8 +210,7 @@ paxos::Status Planner::CheckLevel() const {
   const LeaseView& first = seen_.views.front();
   if (!request_.removes_ttl() || !IsHeld(0) || !HasDeadline(first) || IsOfRenewalsLevel(first))
     return paxos::Status::Ok();
-  return Wrong(
-      "a TTL can be removed once all servers are upgraded and the lock was extended since");
+  return Wrong("this lock was taken under an old release; extend it before its TTL is removed");
 }
 
 }  // namespace lockservice::doors::redis

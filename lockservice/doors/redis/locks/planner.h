@@ -37,7 +37,7 @@ class Planner {
   [[nodiscard]] std::optional<std::string> WhyRefused() const;
   // The locks whose disputes are the only reason for that.
   [[nodiscard]] std::vector<std::string> Disputed() const;
-  // [U1] Whether the servers can do what is asked.
+  // [U1] Whether the lock allows what is asked, which one from an old level may not.
   [[nodiscard]] paxos::Status CheckLevel() const;
   // Whether the connection shows that it may be the holder of the only lock, which is its tenant's.
   [[nodiscard]] bool MayWriteNewValue() const;

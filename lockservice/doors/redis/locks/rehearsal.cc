@@ -104,9 +104,7 @@ LockOutcome Rehearsal::WriteNewValue(const LockRequest& request) {
     return outcome;
   }
   const bool is_endless = !lock.view.lease->deadline;
-  // [U1] Below that level, FENCE would give one token for two values.
-  const bool can_rewrite = lock.form == Form::kPlain && CanRewrite(name) &&
-                           client_.gateway().feed().level >= kTakeoversLevel;
+  const bool can_rewrite = lock.form == Form::kPlain && CanRewrite(name);
   if (can_rewrite && (is_xx || !is_endless) && AdmitNewValue(request, outcome)) {
     LockRequest keep{.verb = Verb::kKeep, .names = {name}, .value = lock.view.holder->note};
     keep.ttl = request.ttl;
@@ -282,8 +280,7 @@ void Rehearsal::MoveChangesTo(lockservice::detail::ScriptCommit& commit) {
     return open != nullptr && open->take->claims.empty();
   });
   commit.together.steps = std::move(steps_);
-  if (client_.gateway().feed().level >= kTakeoversLevel)
-    commit.counters = std::move(counters_);  // [U1]
+  commit.counters = std::move(counters_);
   for (auto& [name, change] : notes_) commit.notes.push_back(std::move(change));
   for (auto& [name, write] : companions_) commit.companions.push_back(std::move(write));
 }

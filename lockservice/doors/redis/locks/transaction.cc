@@ -163,8 +163,6 @@ void Transaction::RunAlone(LockRequest request) {
 void Transaction::RunScript(std::shared_ptr<const std::string> text, const ScriptCall& call) {
   if (!client_.HasRights()) return client_.Refuse({paxos::ErrorCode::kNotPermitted, ""});
   if (!client_.IsServed()) return;
-  if (client_.gateway().feed().level < kContendersLevel)  // [U1] its steps could stop halfway
-    return client_.Refuse({paxos::ErrorCode::kUnavailable, std::string(kNotUpgraded)});
   Attempt(std::make_shared<Run>(Run{.script = std::move(text), .call = call}));
 }
 
@@ -256,11 +254,8 @@ void Transaction::Commit(const std::shared_ptr<Run>& run, paxos::Result<std::str
   run->answers = *std::move(answers);
   const ScriptCommit& commit = run->commit;
   if (commit.size() == 0) return Answer(*run);
-  const bool has_scripts = client_.gateway().feed().level >= kForceLevel;  // [U1]
-  if (!has_scripts && commit.size() > commit.together.steps.size())
-    return client_.Refuse({paxos::ErrorCode::kUnavailable, std::string(kNotUpgraded)});
   if (!TakeTurn(run)) return;
-  client_.steps.Act(has_scripts ? LeaseAction(ActionFor(commit)) : LeaseAction(commit.together),
+  client_.steps.Act(ActionFor(commit),
                     [this, run](const OperationReply& reply) { OnActed(run, reply); });
 }
 

@@ -224,12 +224,9 @@ paxos::Status ScriptKeys::Overwrite(const std::string& name, const std::string& 
     return CannotChange();
   written_.insert(name);
   // A lock without a TTL has its end in its value, which a successor reads and then compares.
-  // [U1] Until FENCE can draw a new token, a short word is too weak a sign.
   const std::string owner = proofs_.contains(name) ? proofs_.at(name) : "";
-  const bool is_sign =
-      client_.gateway().feed().level >= kTakeoversLevel || owner.size() >= 2 * kIdBytesMin;
   const bool seems_own =
-      (is_sign && IsFieldOf(value, owner)) || IsBesideItsLock(name) ||
+      IsFieldOf(value, owner) || IsBesideItsLock(name) ||
       (proofs_.contains(name) && owner == lock.view.holder->note && TtlLeft(name) != kEndless);
   if (lock.form == Form::kPlain && (seems_own || lock.view.holder->token == Token{})) {
     rehearsal_.Rewrite({name, value});

@@ -176,7 +176,6 @@ std::optional<paxos::NodeId> Topology::FindMaster(const StatusResult& own,
   const std::optional<StatusResult>& status = leader->status;
   if (!status) return std::nullopt;
   const paxos::NodeId next = status->redis_address.empty() ? own.node : leader->node;
-  if (feed.level < kContendersLevel) return next;  // [U1]
   if (naming_) return std::nullopt;
   const Caller self{.door = Door::kRedis, .is_server = true};
   naming_ = context_.gateway.Call(

@@ -3,8 +3,7 @@
 // Jedis would stay with a dead one, and Redisson would switch at each of its polls.
 //
 // At a switch, clients send their unanswered commands again. Any server serves every command, so an
-// election is no switch: the leader becomes the master only when the master cannot serve. Below
-// kContendersLevel the master is always the leader.
+// election is no switch: the leader becomes the master only when the master cannot serve.
 #pragma once
 
 #include <cstdint>

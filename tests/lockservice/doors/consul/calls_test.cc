@@ -27,6 +27,18 @@ class ConsulDoorTest : public leasing::MountFixture {
     EXPECT_EQ(Put(key + "?acquire=" + session).body, "true");
     return session;
   }
+  // Its hold of "a" has no key, since the log was at `level`.
+  std::string OldHolder(std::uint32_t level) {
+    gateway_.levels.machine = level;
+    std::string session = Create();
+    const Tenant tenant{Door::kConsul};
+    const Take take{.claims = {Claim{"a"}}, .terms = {.lock_delay = seconds{5}}};
+    gateway_.Native(LeaseCall{tenant, TakeInLease{gateway_.table.LeasesOf(tenant).back(), take}});
+    EXPECT_FALSE(ViewOf("a").is_free);
+    gateway_.levels.machine = kLockTableLevel;
+    gateway_.Advance({});
+    return session;
+  }
   HttpResponse Put(const std::string& target, const std::string& value = "") {
     return Ask("PUT", "/v1/kv/" + target, value);
   }
@@ -199,21 +211,14 @@ TEST_F(ConsulDoorTest, S33_SharesKeysWithNativeValuesAndRespectsTheirLocks) {
   EXPECT_EQ(std::get<ValueView>(gateway_.table.Answer(GetValue{"a"})).bytes, "mine");
 }
 
-TEST_F(ConsulDoorTest, U1_BelowTheLevelOfKeysItNeverChangesANativeValue) {
+TEST_F(ConsulDoorTest, U1_AHoldFromBelowTheLevelOfKeysNeverChangesANativeValue) {
   gateway_.levels.machine = kRenewalsLevel;
-  EXPECT_EQ(Put("a").status, 501);
-  EXPECT_EQ(Get("a?recurse").status, 501);
-  warnings_.clear();
   gateway_.Native(Transact{.writes = {PutValue{"a", "native"}}});
-  const std::string session = Holder();
-  EXPECT_EQ(warnings_.size(), 1);
+  const std::string session = OldHolder(kRenewalsLevel);
   EXPECT_EQ(Put("a?acquire=" + session, "new").status, 409);
   EXPECT_EQ(ValueOf(Get(), "Session"), session);
   EXPECT_TRUE(Put("a?release=" + session, "last").body.starts_with("The key is released, but"));
   EXPECT_TRUE(ViewOf("a").is_free);
-  EXPECT_EQ(Put("a?release=" + Holder()).body, "true");
-  EXPECT_EQ(Get().status, 404);
-  Delete("a");
   EXPECT_EQ(std::get<ValueView>(gateway_.table.Answer(GetValue{"a"})).bytes, "native");
 }
 
@@ -241,24 +246,8 @@ TEST_F(ConsulDoorTest, AReleaseSaysThatItsValueIsNotSavedAlsoIfTheAcquireHadThat
   EXPECT_EQ(Get("a?raw").body, "v");
 }
 
-TEST_F(ConsulDoorTest, U1_BelowTheLevelAKeyLastsAsLongAsItsLockAndKeepsItsValue) {
-  gateway_.levels.machine = kLeasesLevel;
-  gateway_.shown.has_rewrites = false;
-  const std::string session = Holder();
-  EXPECT_EQ(Put("a?acquire=" + session).body, "true");
-  const HttpResponse refusal = Put("a?acquire=" + session, "new");
-  EXPECT_EQ(refusal.status, 501);
-  EXPECT_TRUE(refusal.body.starts_with("The session still holds the key")) << refusal.body;
-  EXPECT_EQ(Put("a?release=" + session, "last").body, "true");
-  EXPECT_EQ(Get().status, 404);
-}
-
 TEST_F(ConsulDoorTest, U1_AHoldFromBelowTheLevelGetsANewValueAfterTheUpgrade) {
-  gateway_.levels.machine = kLeasesLevel;
-  gateway_.shown.has_rewrites = false;
-  const std::string session = Holder();
-  gateway_.levels.machine = kKeysLevel;
-  gateway_.shown.has_rewrites = true;
+  const std::string session = OldHolder(kLeasesLevel);
   EXPECT_EQ(Put("a?acquire=" + session, "new").body, "true");
   Destroy(session);
   EXPECT_EQ(Get("a?raw").body, "new");

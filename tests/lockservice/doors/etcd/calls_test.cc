@@ -1,6 +1,7 @@
 // What a real etcd cannot show: time, breaks, other doors and users, and what reaches the log. The
 // scripts in this folder compare the shapes of the answers with etcd's.
 #include "lockservice/doors/encodings.h"
+#include "lockservice/doors/etcd/call.h"
 #include "lockservice/doors/etcd/messages.h"
 #include "lockservice/doors/etcd/mounts.h"
 #include "tests/lockservice/doors/leasing/mount_fixture.h"
@@ -276,31 +277,19 @@ TEST_F(EtcdDoorTest, SaysWhatItDoesAndWarnsWhenAskedForMore) {
   EXPECT_EQ(warnings_.size(), 3U);
 }
 
-TEST_F(EtcdDoorTest, U1_BelowTheLevelAKeyIsOnlyALock) {
-  gateway_.levels.machine = kRenewalsLevel;
-  const std::string lease = Lease();
-  const HttpResponse taken = Post("kv/txn", TakeTxn(lease, "v"));
-  EXPECT_EQ(ValueOf(taken, "revision"), TokenOf("a"));
-  EXPECT_EQ(ValueOf(Get("a"), "value"), EncodeBase64("v"));
-  EXPECT_FALSE(Succeeds(TakeTxn(lease, "w")));
-  EXPECT_FALSE(Succeeds(FreeTxn(ValueIs("w"))));
-  EXPECT_TRUE(Succeeds(FreeTxn(ValueIs("v"))));
-  Unlock(LockKey(lease));
-  EXPECT_TRUE(ViewOf("a").is_free);
-  for (const HttpResponse& response :
-       {Put("a", "v"), Post("kv/txn", TakeTxn("0", "v")), Post("watch", R"({"create_request":{}})"),
-        Post("kv/range", R"({"key":"YQ==","range_end":"Yg=="})"), Post("election/leader", "{}")})
-    EXPECT_NE(response.body.find("are upgraded"), std::string::npos) << response.body;
-}
-
 TEST_F(EtcdDoorTest, U1_ALockFromBelowTheLevelIsShownAndFreedAfterTheUpgrade) {
   gateway_.levels.machine = kRenewalsLevel;
   const std::string lease = Lease();
-  ASSERT_TRUE(Succeeds(TakeTxn(lease, "v")));
-  const std::string key = *DecodeBase64(ValueOf(Wait(lease, "b").response.value(), "key"));
-  gateway_.levels.machine = kKeysLevel;
+  const Tenant tenant{Door::kEtcd};
+  const LeaseId id = gateway_.table.LeasesOf(tenant).back();
+  gateway_.Native(LeaseCall{tenant, TakeInLease{id, TakeOfName("a", "v")}});
+  gateway_.Native(LeaseCall{tenant, TakeInLease{id, TakeOfName("b", kLockNote)}});
+  const std::string key = OwnerKey{"b", std::stoll(lease)}.Text();
+  gateway_.levels.machine = kLockTableLevel;
+  EXPECT_EQ(ValueOf(Get("a"), "value"), EncodeBase64("v"));
   EXPECT_FALSE(Succeeds(TakeTxn(Lease(), "w")));
   EXPECT_EQ(ValueOf(Get(key), "lease"), lease);
+  EXPECT_FALSE(Succeeds(FreeTxn(ValueIs("w"))));
   EXPECT_TRUE(Succeeds(FreeTxn(ValueIs("v"))));
   Unlock(key);
   EXPECT_TRUE(ViewOf("a").is_free && ViewOf("b").is_free);

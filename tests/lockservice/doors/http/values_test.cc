@@ -108,11 +108,12 @@ TEST_F(HttpValuesTest, ReadsWithoutAQuorumOnlyIfToldTo) {
   EXPECT_EQ(Post("put", "name=a&value=2").status, 503);
 }
 
-TEST_F(HttpValuesTest, WorksBeforeValuesAreKeys) {
+TEST_F(HttpValuesTest, U1_ShowsAValueFromBeforeValuesWereKeys) {
   rig.gateway.levels.machine = kLeasesLevel;
-  Put("name=a&value=1");
+  rig.gateway.Native(Transact{.writes = {PutValue{"a", "1"}}});
+  rig.gateway.levels.machine = kLockTableLevel;
   EXPECT_EQ(JsonAt(Get("value?name=a"), "/value"), "1");
-  EXPECT_EQ(JsonAt<int>(Get("keys"), "/keys/0/created_revision"), 0);
+  EXPECT_EQ(JsonAt(Get("keys"), "/keys/0/name"), "a");
 }
 
 TEST_F(HttpValuesTest, SaysWhatIsWrongWithAWrite) {

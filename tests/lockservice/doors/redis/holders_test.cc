@@ -278,11 +278,6 @@ TEST_F(RedisHoldersTest, AMultiLockLengthensItsPartsAndShortensNone) {
   EXPECT_EQ(ann_.Ask("TTL k"), ":59\r\n");
 }
 
-TEST_F(RedisHoldersTest, HoldersWaitUntilAllServersAreUpgraded) {
-  table_.levels.machine = kKeysLevel;
-  EXPECT_EQ(CodeOf(Lock("c:1")), "-LOADING");
-}
-
 TEST_F(RedisHoldersTest, AHoldersCommandsKeepTheirOrderAcrossConnections) {
   ann_.Ask(CallOf(redisson::Lock, "1 k 9000 a-client:1"));
   ann_.connection.OnBytes(CallOf(redisson::Renew, "1 k 9000 a-client:1\r\n"));

@@ -548,9 +548,10 @@ TEST_F(RedisLocksTest, OnlyTheValueRemovesATtlAlsoOnAServerThatIsBehind) {
   EXPECT_EQ(bob_.Ask("TTL k"), ":-1\r\n");
 }
 
-TEST_F(RedisLocksTest, U1_NoTtlIsRemovedAndNoLockContestedBeforeAllServersAreUpgraded) {
+TEST_F(RedisLocksTest, U1_ALockFromBelowTheLevelOfRenewalsKeepsItsTtlAndIsNotContested) {
   table_.levels.machine = kLeasesLevel;
   ann_.Ask("SET k a NX PX 1000\r\nSETNX endless a");
+  table_.levels.machine = kLockTableLevel;
   EXPECT_EQ(CodeOf(ann_.Ask(kLaravelRefresh + "k a 0")), "-ERR");
   EXPECT_EQ(CodeOf(bob_.Ask("DEL k")), "-ERR");
   EXPECT_EQ(table_.counted.calls, 2);

@@ -417,10 +417,7 @@ TEST_F(RedisScriptKeysTest, AValueOfAnotherDoorIsNeitherInTheWayOfALockNorOverwr
   EXPECT_EQ(ValueOf("k") + ValueOf("c"), "theirstheirs");
 }
 
-TEST_F(RedisScriptKeysTest, NothingIsDoneWithoutRoomOrBeforeTheUpgrade) {
-  table_.levels.machine = kContendersLevel;
-  EXPECT_EQ(CodeOf(Eval(kCount)), "-LOADING");
-  table_.levels.machine = kLockTableLevel;
+TEST_F(RedisScriptKeysTest, NothingIsDoneWithoutRoom) {
   LockTable small({.value_bytes_max = 1});
   table_.table.Swap(small);
   EXPECT_EQ(CodeOf(Eval(kCount)), "-TRYAGAIN");

@@ -129,10 +129,6 @@ TEST_F(ZooKeeperSessionTest, AnUnknownOutcomeClosesTheConnectionAndOverloadDoesN
 TEST_F(ZooKeeperSessionTest, AServerThatCannotServeNeverSaysThatASessionHasEnded) {
   rig.gateway.failure = {paxos::ErrorCode::kUnavailable, "no leader"};
   EXPECT_FALSE(rig.Accept().Greet(one.greeting));
-  rig.gateway.failure = {};
-  rig.gateway.levels.machine = kKeysLevel - 1;
-  EXPECT_FALSE(rig.Accept().Greet({kAskedTimeout}));
-  EXPECT_TRUE(HasWarned("not all servers of the cluster are upgraded"));
 }
 
 TEST_F(ZooKeeperSessionTest, RequestsAreServedInOrderHoweverTheirBytesCome) {
