@@ -7,6 +7,14 @@ if(QUORATE_UNITY)
   add_compile_options(-Wno-shadow)
 endif()
 
+# Releases below the floor are refused as peers, and so are upgraded all at once.
+set(releases 0.1 0.2 0.3 0.4 0.5 0.6)
+set(floor_release 0.6)
+set(commits b7fad76822e1d18905187600786f3d34a5019d29 51a09808393d1495a7668f75aef2ed38ca34ad63
+  4077156eaaa7c04b582307ca056dca01de161215 9cb2be6241b099ec97ec6f38bb7453290c926651
+  cad0bf3f5218dfac8955e21b2b33f89773c2f2b1 82e0f7674ee1ee3c93e734981db092293935bd0a)
+list(GET commits -1 last_commit)
+
 # Where the tree and the programs are. A header, so that only the files that need it are compiled
 # anew for another folder, and ccache serves the others. NAME_PATH is a program's path. NAME_WORD is the same
 # as one word of a shell's line, whatever the path contains.
@@ -308,7 +316,7 @@ if(QUORATE_PROGRAMS)
       ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:ledger_host>;PYTHONDONTWRITEBYTECODE=1")
   endfunction()
   hosts_test(RealHostsTest.X1_EachCallCountsOnceInAnUpgradeAndUnderFaults hosts/faults_test
-    --upgrade-from 9cb2be6241b099ec97ec6f38bb7453290c926651 --dir ${CMAKE_CURRENT_BINARY_DIR})
+    --upgrade-from ${last_commit} --dir ${CMAKE_CURRENT_BINARY_DIR})
   hosts_test(RealHostsTest.X1_EachCallCountsOnceUnderFaultsWithTls hosts/faults_test
     --tls --seconds 90 --seed 2 --dir ${CMAKE_CURRENT_BINARY_DIR})
   hosts_test(RealHostsTest.ALargeSnapshotCausesNoElectionInOtherGroups hosts/snapshot_test
@@ -438,10 +446,15 @@ if(QUORATE_PROGRAMS)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/groups_page_test $<TARGET_FILE:shards> $<TARGET_FILE:quoratectl>)
   set_tests_properties(EmbedTest.X1_TheStoreOfTheManualGrowsAndShrinksUnderLoad PROPERTIES
     LABELS process TIMEOUT 1200 RUN_SERIAL ON)
-  add_test(NAME RealHostsTest.AFleetOfRelease05IsUpgradedAndRestored
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/hosts/upgrade_test $<TARGET_FILE:shards> $<TARGET_FILE:quoratectl>)
-  set_tests_properties(RealHostsTest.AFleetOfRelease05IsUpgradedAndRestored PROPERTIES
-    LABELS strikes TIMEOUT 3600 RUN_SERIAL ON SKIP_RETURN_CODE 77)
+  foreach(release commit IN ZIP_LISTS releases commits)
+    if(release VERSION_LESS 0.5)
+      continue()
+    endif()
+    set(name RealHostsTest.AFleetIsUpgradedAndRestored/${release})
+    add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/hosts/upgrade_test
+      $<TARGET_FILE:shards> $<TARGET_FILE:quoratectl> ${release} ${commit})
+    set_tests_properties(${name} PROPERTIES LABELS strikes TIMEOUT 3600 RUN_SERIAL ON SKIP_RETURN_CODE 77)
+  endforeach()
   add_test(NAME EmbedTest.QuoratectlHasTheHabitsOfLockctl COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/quoratectl_test
     $<TARGET_FILE:quoratectl> $<TARGET_FILE:store> $<TARGET_FILE:shards>)
   set_tests_properties(EmbedTest.QuoratectlHasTheHabitsOfLockctl PROPERTIES LABELS process)
@@ -582,16 +595,15 @@ if(DPKG_DEB AND QUORATE_PROGRAMS)
     LABELS install ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}")
 endif()
 
-# The servers of each release beside this build's.
+# The servers of each release are upgraded to this build's.
 if(QUORATE_PROGRAMS)
-  set(releases 0.1 0.2 0.3 0.4 0.5 0.6)
-  set(commits b7fad76822e1d18905187600786f3d34a5019d29 51a09808393d1495a7668f75aef2ed38ca34ad63
-    4077156eaaa7c04b582307ca056dca01de161215 9cb2be6241b099ec97ec6f38bb7453290c926651
-    cad0bf3f5218dfac8955e21b2b33f89773c2f2b1 82e0f7674ee1ee3c93e734981db092293935bd0a)
   foreach(release commit IN ZIP_LISTS releases commits)
     set(name ReleasedServersTest.AClusterIsUpgradedNodeByNode/${release})
+    if(release VERSION_LESS floor_release)
+      set(name ReleasedServersTest.AKilledClusterIsUpgradedAllAtOnce/${release})
+    endif()
     add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/released_servers_test
-      ${commit} $<TARGET_FILE_DIR:lockd> ${CMAKE_CURRENT_BINARY_DIR}/released-${release})
+      ${release} ${commit} $<TARGET_FILE_DIR:lockd> ${CMAKE_CURRENT_BINARY_DIR}/released-${release})
     set_tests_properties(${name} PROPERTIES LABELS install SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1
       RESOURCE_LOCK released-${release})
   endforeach()
@@ -604,6 +616,9 @@ if(QUORATE_PROGRAMS)
       continue()
     endif()
     set(name EmbedTest.U1_ProgramsAreUpgradedServerByServer/${release})
+    if(release VERSION_LESS floor_release)
+      set(name EmbedTest.U1_KilledProgramsAreUpgradedAllAtOnce/${release})
+    endif()
     add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/upgrade_test
       ${release} ${commit} $<TARGET_FILE:upgraded> ${CMAKE_CURRENT_BINARY_DIR}/released-${release})
     set_tests_properties(${name} PROPERTIES LABELS install SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1
@@ -612,13 +627,12 @@ if(QUORATE_PROGRAMS)
 
   # The programs of the last release's manual, alone and in a rolling upgrade.
   list(GET releases -1 release)
-  list(GET commits -1 commit)
   set(frozen ${CMAKE_CURRENT_SOURCE_DIR}/embed/released_programs_test
     ${release} ${prefix} ${CMAKE_CURRENT_BINARY_DIR}/released-${release})
   set(alone ReleaseTest.TheProgramsOfItsManualCompileAndRun/${release})
   set(rolling ReleaseTest.U1_TheProgramsOfItsManualAreUpgradedServerByServer/${release})
   add_test(NAME ${alone} COMMAND ${frozen})
-  add_test(NAME ${rolling} COMMAND ${frozen} ${commit})
+  add_test(NAME ${rolling} COMMAND ${frozen} ${last_commit})
   set_tests_properties(${alone} ${rolling} PROPERTIES LABELS install FIXTURES_REQUIRED installed SKIP_RETURN_CODE 77
     ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}" RESOURCE_LOCK released-${release})
   set_property(TEST ${alone} APPEND PROPERTY LABELS promises)

@@ -9,12 +9,18 @@
 #include <random>
 
 #include "net/node_loop.h"
-#include "net/service/admin.h"
-#include "net/service/service.h"
-#include "net/service/typed_client.h"
 #include "paxos/typed/machine.h"
 #include "storage/data_directory.h"
 #include "storage/sqlite_state.h"
+#if __has_include("quorate/service.h")
+#include "quorate/admin.h"
+#include "quorate/service.h"
+#include "quorate/typed.h"
+#else  // release 0.5
+#include "net/service/admin.h"
+#include "net/service/service.h"
+#include "net/service/typed_client.h"
+#endif
 
 namespace {
 
@@ -89,9 +95,11 @@ Status RunCommand(const std::string& command, const Words& w) {
     const auto ids = client.Ask(0).get();
     for (const Id id : *ids) std::cout << static_cast<std::uint64_t>(id) << "\n";
   }
-  for (std::uint64_t i = 0; command == "add" && i < std::stoull(w[2]); ++i)
-    if (const auto added = client.Call(Id{std::stoull(w[1]) + i}).get(); !added)
-      return added.error();
+  for (std::uint64_t i = 0; command == "add" && i < std::stoull(w[2]); ++i) {
+    const std::uint64_t id = std::stoull(w[1]) + i;
+    if (const auto added = client.Call(Id{id}).get(); !added) return added.error();
+    std::cout << id << std::endl;
+  }
   return Status::Ok();
 }
 

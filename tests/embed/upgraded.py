@@ -23,6 +23,12 @@ class Processes:
             process.terminate()
             process.wait()
 
+    def kill_all(self) -> None:
+        for process in self.running.values():
+            process.kill()
+        for name in list(self.running):
+            self.stop(name)
+
     def log(self, name: str) -> str:
         return (self.folder / f"{name}.log").read_text()
 
@@ -52,9 +58,17 @@ class Service:
         self.places = {name: f"{name}=127.0.0.1:{free_port()},{at}" for name, at in self.clients.items()}
         self.ids: list[int] = []
 
+    def addresses(self) -> str:
+        return ",".join(self.clients[name] for name in self.servers.running)
+
+    def found(self, programs: dict[str, str]) -> None:
+        for name, program in programs.items():
+            founders = [self.places[each] for each in programs]
+            run([program, self.kind, "init", name, name, *founders], str(self.servers.folder))
+            self.run(name, program)
+
     def ask(self, command: str, *words: str) -> str:
-        to = ",".join(self.clients[name] for name in self.servers.running)
-        return run([self.client, self.kind, command, to, *words], str(self.servers.folder))
+        return run([self.client, self.kind, command, self.addresses(), *words], str(self.servers.folder))
 
     def add(self, first: int = 0, count: int = 100) -> None:
         first = first or len(self.ids) + 1
@@ -65,10 +79,13 @@ class Service:
         self.servers.start(name, program, self.kind, "run", name)
         self.servers.await_line(name, "listens for servers")
 
+    def join(self, name: str, program: str, *, replaces: str) -> None:
+        place = self.places[name]
+        self.servers.start(name, program, self.kind, "join", name, place, self.addresses(), replaces)
+
     def replace(self, old: str, new: str, program: str) -> None:
         """The old server stays up until it is removed, so the log's level cannot rise before the join."""
-        to = ",".join(self.clients[name] for name in self.servers.running)
-        self.servers.start(new, program, self.kind, "join", new, self.places[new], to, old)
+        self.join(new, program, replaces=old)
         self.servers.await_line(new, "went on with the snapshot")
         self.servers.await_line(old, "the cluster has removed this")
         self.servers.stop(old)

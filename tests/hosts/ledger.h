@@ -17,7 +17,7 @@
 #include <string>
 #include <utility>
 
-#include "paxos/session/service_machine.h"
+#include "quorate/machine.h"
 
 namespace hosts {
 

@@ -1,7 +1,6 @@
 // A host of ledgers (ledger.h), or their client, as tests/rig/hosts.py runs them. It reads one
 // order from each line. An answer is any number of lines, and then "ok" or "error: WHY". The start
-// is answered like an order. Against release 0.4 it compiles as a host without a journal, so this
-// file and ledger.h include headers by the paths of that release.
+// is answered like an order. It compiles against the last release too.
 //
 //   ledger_host host DIRECTORY SELF TLS HEARTBEAT_MS spread|stay
 //   ledger_host client SERVERS TLS
@@ -13,13 +12,9 @@
 #include <stdexcept>
 #include <thread>
 
-#include "ledger.h"  // without a folder, since the tree of a release lacks it
+#include "ledger.h"  // without a folder, which would name the file in the tree of a release
 #include "net/service/certificates.h"
-#include "net/service/host.h"
-#if __has_include("net/service/groups_client.h")
-#include "net/service/groups_client.h"
-#define QUORATE_HAS_TRUNKS
-#endif
+#include "quorate/host.h"
 
 namespace {
 
@@ -43,9 +38,7 @@ class LedgerHost {
     HostOptions options{.directory = words.at(1), .self = words.at(2), .tls = words.at(3)};
     options.trusts_network = options.tls.empty();
     options.spreads_leaders = words.at(5) == "spread";
-#ifdef QUORATE_HAS_TRUNKS
     options.has_journal = true;
-#endif
     host_ = Must(Host::Open(options));
     ReplicaOptions& replica = options_.tuning.replica;
     replica.heartbeat_interval = std::chrono::milliseconds{std::stoi(words.at(4))};
@@ -109,7 +102,6 @@ class LedgerHost {
   std::map<std::string, Group> groups_;
 };
 
-#ifdef QUORATE_HAS_TRUNKS
 class LedgerClient {
  public:
   explicit LedgerClient(const Words& words)
@@ -203,7 +195,6 @@ void Certify(const std::string& folder, Words names) {
                            .groups = {"g*"}}));
   }
 }
-#endif
 
 template <class Program>
 void Serve(const Words& arguments) {
@@ -226,10 +217,8 @@ int main(int argc, char** argv) try {
   const Words words(argv + 1, argv + argc);
   const std::string mode = words.size() > 2 ? words[0] : "";
   if (mode == "host") return Serve<LedgerHost>(words), 0;
-#ifdef QUORATE_HAS_TRUNKS
   if (mode == "client") return Serve<LedgerClient>(words), 0;
   if (mode == "certify") return Certify(words[1], {words.begin() + 2, words.end()}), 0;
-#endif
   throw std::runtime_error("tests/hosts/ledger_host.cc describes the arguments");
 } catch (const std::exception& error) {
   std::cout << "error: " << error.what() << std::endl;

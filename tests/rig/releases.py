@@ -1,6 +1,7 @@
 """The sources of earlier releases, from this repository's history."""
 
 import os
+import re
 import shlex
 import subprocess
 
@@ -8,6 +9,16 @@ from cluster import run
 
 ROOT = os.path.realpath(f"{__file__}/../../..")
 CLANG = "-DCMAKE_CXX_COMPILER=clang++-22"  # releases name a clang++ that ./dev does not install
+FLOOR = "0.6"  # servers and native clients of earlier releases are refused
+
+
+def is_below_floor(release: str) -> bool:
+    return list(map(int, release.split("."))) < list(map(int, FLOOR.split(".")))
+
+
+def names_floor(text: str) -> bool:
+    """Whether a refusal in `text` names that release. A time or a program's full version does not count."""
+    return bool(re.search(rf" {re.escape(FLOOR)}(?!\.?\d| ?m?s\b)", text))
 
 
 def has_commit(commit: str) -> bool:
