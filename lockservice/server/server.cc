@@ -269,7 +269,12 @@ void Server::Reply(const Asker& asker, ResponseBody body) {
 // leader of release 0.6 waits for all members.
 paxos::Status Server::CheckFloor() const {
   using paxos::ErrorCode;
-  const bool is_low = node().replica().learner().position().levels.machine < kLockTableFloor;
+  const paxos::Levels& levels = node().replica().learner().position().levels;
+  // [S24] A first call would take the opening's place, and tokens would begin at 1.
+  if (applied() == paxos::CommandIndex{} && options_.may_have_older_founders &&
+      levels.core < paxos::kMembersLevel)
+    return {ErrorCode::kUnavailable, "its cluster file is of 0.6, so it waits for all founders"};
+  const bool is_low = levels.machine < kLockTableFloor;
   if (!is_low && !AwaitsOpening()) return paxos::Status::Ok();
   const paxos::MembersStatus all = node().members(now_);
   const auto is_older_leader = [&all](const paxos::MemberStatus& each) {
