@@ -53,7 +53,6 @@ using OpenRequest = paxos::OpenSession;
 using CancelRequest = paxos::CancelCall;
 using KeepAliveRequest = paxos::KeepAlive;
 using CloseRequest = paxos::CloseSession;
-using Result = CommandResult;  // its released name; paxos::Result is a value or an error
 
 // `answered_below` and `unanswered`: see paxos::SessionCall.
 struct CallRequest {

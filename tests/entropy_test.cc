@@ -52,7 +52,7 @@ TEST(EntropyLintTest, LeavesWhatIsHarmlessAlone) {
 
 TEST(EntropyLintTest, KnowsWhatRunsInsideSimulations) {
   for (const char* path : {"paxos/node.cc", "sim/world/network.h", "sim/locks/user.cc",
-                           "lockservice/objects/lock_table.cc", "lockservice/client/calls.h",
+                           "lockservice/objects/lock_table.cc", "lockservice/client/client.h",
                            "lockservice/objects/locks/grant.cc", "lockservice/server/a/b/utf8.h"}) {
     EXPECT_TRUE(MustBeDeterministic(path)) << path;
   }

@@ -87,7 +87,8 @@ const std::vector<Part>& Parts() {
       {"the doors in paxsim", Files({"sim/locks/doors/.*"}),
        std::regex("\"(paxos|sim|lockservice)/.*|<(boost/json|fmt|nghttp2)/.*|" + kStd)},
       {"the program paxsim", Files({"sim/locks/.*", "sim/paxsim/.*"}),
-       std::regex("\"(paxos|sim|lockservice)/.*|\"net/peers/hello\\.h\"|"
+       std::regex("\"(paxos|sim|lockservice)/.*|"
+                  "\"net/(peers/hello|service/program/exit_code)\\.h\"|"
                   "<(boost/(serialization|archive|mpl|json)|fmt|CLI)/.*|" +
                   kPosix + "|" + kStd)},
       {"the commands of the simulator", Files({"sim/tools/.*", "sim/history/.*"}),

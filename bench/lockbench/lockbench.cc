@@ -24,9 +24,9 @@
 #include "bench/lockbench/mass/mass.h"
 #include "bench/lockbench/measurement.h"
 #include "bench/lockbench/result.h"
-#include "lockservice/program.h"
 #include "net/address.h"
 #include "net/runtime.h"
+#include "net/service/program/program.h"
 #include "tests/rig/cluster.h"
 #include "tests/rig/load/load.h"
 #include "tests/rig/nemesis/nemesis.h"
@@ -220,7 +220,7 @@ int Main(int argc, char** argv) {
     if (const auto address = paxos::net::ParseAddress(endpoint); !address)
       return Fail(kUsage, address.error().message());
   if (flags.is_updater) return RunAsUpdater(flags);
-  if (lockservice::RaiseFileLimit() < ClientsMaxFor(flags))
+  if (paxos::cli::RaiseFileLimit() < ClientsMaxFor(flags))
     return Fail(kUsage, "--conns needs more open files than `ulimit -Hn` allows");
   paxos::net::Runtime runtime;
   runtime.OnSignals({SIGINT, SIGTERM}, [&](int signal) {

@@ -29,16 +29,18 @@
 #include <variant>
 #include <vector>
 
-#include "lockservice/client/calls.h"
-#include "lockservice/client/client_session.h"
 #include "lockservice/client/holdings.h"
-#include "lockservice/client/link.h"
 #include "lockservice/client/near_server.h"
 #include "lockservice/protocol.h"
 #include "paxos/session/client.h"
 
 namespace lockservice {
 
+using paxos::CallId;
+using paxos::Connect;
+using paxos::LinkId;
+using paxos::SessionState;
+using paxos::StateChange;
 using ClientOptions = paxos::SessionClientOptions;
 
 // ---- what may be called ---------------------------------------------------------------------

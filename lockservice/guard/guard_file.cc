@@ -111,13 +111,6 @@ bool GuardFile::HasFormat2() const {
   return marks.has_value() && !IsOnlyExclusive(*marks);
 }
 
-paxos::Result<Token> GuardFile::ReadMark(const Fd& file) const {
-  const paxos::Result<GuardMarks> marks = ReadMarks(file);
-  if (!marks.has_value()) return marks.error();
-  if (IsOnlyExclusive(*marks)) return marks->begin()->second;
-  return Status(ErrorCode::kDamaged, name_ + " has format 2: use ReadMarks");
-}
-
 Status GuardFile::SyncDirectory() const {
   return files_.SyncDirectory(paxos::storage::DirectoryOf(name_));
 }

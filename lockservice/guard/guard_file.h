@@ -52,15 +52,6 @@ class GuardFile {
   // A new name beside the file, for a file that is not ready to bear its own.
   [[nodiscard]] std::string DraftName() const;
 
-  // The same for format 1 alone.
-  [[nodiscard]] paxos::Result<Token> ReadMark(const Fd& file) const;
-  [[nodiscard]] paxos::Result<Fd> Make(Token mark) const {
-    return MakeWith({{Mode::kExclusive, mark}});
-  }
-  [[nodiscard]] paxos::Result<Fd> Raise(Token mark) const {
-    return RaiseTo({{Mode::kExclusive, mark}});
-  }
-
  private:
   [[nodiscard]] paxos::Result<Fd> WriteDraft(const std::string& draft,
                                              const GuardMarks& marks) const;

@@ -6,7 +6,7 @@
 #include "lockservice/access/environment.h"
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
-#include "lockservice/program.h"
+#include "net/service/program/program.h"
 
 namespace lockservice {
 namespace {

@@ -10,9 +10,9 @@
 
 #include "cli/output.h"
 #include "lockservice/client/identity_io.h"
-#include "lockservice/exit_code.h"
 #include "lockservice/guard/guard.h"
 #include "lockservice/objects/operation.h"
+#include "net/service/program/exit_code.h"
 #include "paxos/session/id.h"
 
 namespace lockservice {

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "lockservice/line_writer.h"
+#include "net/service/program/line_writer.h"
 #include "quorate/result.h"
 
 namespace lockservice {
@@ -26,7 +26,7 @@ class AuditFile {
  private:
   const std::string path_;
   int fd_ = -1;  // stays open until the process ends, as the writer needs it
-  std::optional<LineWriter> writer_;
+  std::optional<paxos::cli::LineWriter> writer_;
 };
 
 }  // namespace lockservice

@@ -8,9 +8,9 @@
 #include "lockservice/lockd/directory/serial.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/new_disk.h"
-#include "lockservice/program.h"
 #include "lockservice/saved_state.h"
 #include "net/service/names.h"
+#include "net/service/program/program.h"
 
 namespace lockservice {
 

@@ -17,7 +17,7 @@
 #include "lockservice/lockd/options/members.h"
 #include "lockservice/lockd/options/serving.h"
 #include "lockservice/lockd/options/words.h"
-#include "lockservice/program.h"
+#include "net/service/program/program.h"
 
 namespace lockservice {
 
@@ -309,8 +309,8 @@ int Main(int argc, char** argv) {
 }  // namespace
 
 int RunLockd(int argc, char** argv) {
-  BeginProgram("lockd");
-  return ExitCodeOfMain([&] { return Main(argc, argv); });
+  paxos::cli::BeginProgram("lockd");
+  return paxos::cli::ExitCodeOfMain([&] { return Main(argc, argv); });
 }
 
 }  // namespace lockservice

@@ -6,10 +6,15 @@
 #include <string>
 #include <vector>
 
-#include "lockservice/exit_code.h"
+#include "net/service/program/exit_code.h"
+#include "net/service/program/program.h"
 #include "paxos/options.h"
 
 namespace lockservice {
+
+using paxos::cli::ErrorLines;
+using paxos::cli::ExitCode;
+using paxos::cli::ExitCodeOf;
 
 // The whole program, for its own `main` and for the simulator's.
 int RunLockd(int argc, char** argv);

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "lockservice/lockd/help/own_words.h"
-#include "lockservice/program.h"
+#include "net/service/program/program.h"
 
 namespace lockservice {
 namespace {
@@ -27,7 +27,7 @@ class ErrorLinesSink final : public spdlog::sinks::base_sink<std::mutex> {
     for (char& c : line) {
       if (static_cast<unsigned char>(c) < ' ') c = ' ';
     }
-    ErrorLines().Write(std::move(line));
+    paxos::cli::ErrorLines().Write(std::move(line));
   }
   void flush_() override {}
 };

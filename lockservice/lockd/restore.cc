@@ -10,10 +10,10 @@
 #include "lockservice/lockd/directory/serial.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/new_disk.h"
-#include "lockservice/program.h"
 #include "lockservice/saved_state.h"
 #include "net/service/admin/ancestor.h"
 #include "net/service/admin/stored_state.h"
+#include "net/service/program/program.h"
 #include "paxos/session/table.h"
 
 namespace lockservice {

@@ -20,9 +20,9 @@
 #include "lockservice/lockd/run_plan.h"
 #include "lockservice/lockd/service_manager.h"
 #include "lockservice/lockd/upkeep.h"
-#include "lockservice/program.h"
 #include "lockservice/server/server_io.h"
 #include "net/runtime.h"
+#include "net/service/program/program.h"
 #include "net/service/shell.h"
 #include "net/slices.h"
 #include "net/starting.h"
@@ -303,7 +303,7 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   TellOfBounds(flags, plan);
   lockd->TellOfBatching();
   for (const Address& address : {plan.listen_peer, plan.listen_client}) WarnIfUnreachable(address);
-  LineWriter ready(flags.ready_fd, "lockd");
+  paxos::cli::LineWriter ready(flags.ready_fd, "lockd");
   ready.Write(lockd->ReadyLine());
   if (!ready.Flush(kReadyLineMax))
     spdlog::warn("nobody reads the ready line on file descriptor {}", flags.ready_fd);
@@ -344,7 +344,7 @@ ExitCode Run(const ServeFlags& flags) {
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);  // a file beyond `ulimit -f` is a write that fails: exit code 74
   StartLog(plan->self.name, flags.log_level);
-  if (Status shared = ShareFiles(flags, RaiseFileLimit(), *plan); !shared.ok())
+  if (Status shared = ShareFiles(flags, paxos::cli::RaiseFileLimit(), *plan); !shared.ok())
     return CannotStart(ExitCode::kConfig, shared);
   const ExitCode code = RunNode(flags, *plan);
   std::signal(SIGHUP, SIG_IGN);  // the runtime has restored the default, which would hide the code

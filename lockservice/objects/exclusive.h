@@ -41,8 +41,6 @@ constexpr bool IsKnown(Queueing queueing) {
 }
 const char* Name(Queueing queueing);
 inline std::string ShortText(Queueing queueing) { return Name(queueing); }
-// Its released name, as is that of the fields `mode`. It says nothing of whom a holder excludes.
-using AcquireMode = Queueing;
 
 struct Acquire {
   static constexpr const char* kName = "Acquire";

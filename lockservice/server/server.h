@@ -29,12 +29,14 @@
 #include "lockservice/protocol.h"
 #include "lockservice/server/clearance.h"
 #include "lockservice/server/quorum_watch.h"
-#include "lockservice/server/requests.h"
 #include "lockservice/server/watchers.h"
 #include "paxos/session/gate.h"
 #include "paxos/session/server.h"
 
 namespace lockservice {
+
+using paxos::Asker;
+using paxos::ConnectionId;
 
 // How clients know a node.
 struct ServerIdentity {
@@ -50,7 +52,7 @@ struct ServerOptions {
   LockTableOptions locks{};
   // This node, and the others that are known at the start. The log has those that join later.
   std::map<paxos::NodeId, ServerIdentity> nodes{};
-  RequestTableOptions requests{};
+  paxos::RequestTableOptions requests{};
   // S23: as in paxos::SessionServerOptions.
   std::optional<paxos::Duration> age_check_interval{};
   // [S24] A leader whose log has no command yet asks from where on commands and tokens are to be

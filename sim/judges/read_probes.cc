@@ -68,10 +68,11 @@ void ReadProbes::OnSend(const Envelope& envelope) {
 
 // A lone voter need not send anything.
 bool ReadProbes::IsConfirmed(const Probe& probe, Slot slot) const {
-  const NodeSet* voters = members_ != nullptr ? &members_->Deciding(slot.next()).voters : nullptr;
-  const std::size_t majority = voters != nullptr ? voters->size() / 2 + 1 : majority_;
+  if (members_ == nullptr) return true;
+  const NodeSet& voters = members_->Deciding(slot.next()).voters;
+  const std::size_t majority = voters.size() / 2 + 1;
   const auto confirmers = std::ranges::count_if(confirmed_, [&](const auto& each) {
-    return each.second >= probe.asked && (voters == nullptr || voters->contains(each.first));
+    return each.second >= probe.asked && voters.contains(each.first);
   });
   return majority <= 1 || std::cmp_greater_equal(confirmers, majority);
 }

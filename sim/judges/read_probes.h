@@ -46,9 +46,8 @@ class ReadProbes {
   // A stale read is no violation, but adds to `count`, which must outlive the run.
   void CountStaleReadsIn(std::uint64_t& count) { stale_reads_ = &count; }
   // For runs in which no lease stands for the voters' answers: by most voters of the slot after
-  // the read's [M1] [M2], or by so many nodes. `members` must outlive the run.
+  // the read's [M1] [M2]. `members` must outlive the run.
   void ExpectConfirmationByVoters(const MemberLog& members) { members_ = &members; }
-  void ExpectConfirmationBy(std::size_t majority) { majority_ = majority; }
   void OnSend(const Envelope& envelope);
   // From here on, a node is often asked several reads in one turn.
   void AskInBursts() { has_bursts_ = true; }
@@ -75,7 +74,6 @@ class ReadProbes {
   ReadId last_id_;
   std::map<ReadId, Probe> probes_;
   const MemberLog* members_ = nullptr;
-  std::size_t majority_ = 0;
   std::map<NodeId, Time> confirmed_;  // when each last sent a heartbeat, or answered one
   std::uint64_t* stale_reads_ = nullptr;
   bool has_bursts_ = false;

@@ -14,7 +14,7 @@ std::optional<Deal> DealOf(std::uint64_t session, const lockservice::Operation& 
   Deal deal;
   deal.session = session;
   if (const auto* acquire = std::get_if<lockservice::Acquire>(&operation)) {
-    deal.deed = acquire->mode == lockservice::AcquireMode::kTry ? Deed::kTry : Deed::kAcquire;
+    deal.deed = acquire->mode == lockservice::Queueing::kTry ? Deed::kTry : Deed::kAcquire;
     deal.lock = acquire->name;
     deal.owner = acquire->owner.value();
   } else if (const auto* release = std::get_if<lockservice::Release>(&operation)) {

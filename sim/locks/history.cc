@@ -20,7 +20,7 @@ HistoryWriter::DealId HistoryWriter::OnAcquire(SessionId session,
   deal.session = session.value();
   deal.owner = acquire.owner.value();
   deal.lock = acquire.name;
-  deal.deed = acquire.mode == lockservice::AcquireMode::kTry ? Deed::kTry : Deed::kAcquire;
+  deal.deed = acquire.mode == lockservice::Queueing::kTry ? Deed::kTry : Deed::kAcquire;
   return Add(std::move(deal));
 }
 

@@ -238,7 +238,7 @@ void LockJudge::OnAnswered(const lockservice::RequestBody& request, Time receive
   const auto* call = renewal ? std::get_if<LockSpec::Call>(&*renewal) : nullptr;
   if (call != nullptr && std::holds_alternative<lockservice::Waiting>(answer))
     return OnRenewed(call->session, request, received);
-  const auto* result = std::get_if<lockservice::Result>(&answer);
+  const auto* result = std::get_if<lockservice::CommandResult>(&answer);
   if (result == nullptr) return;
   if (const auto* opened = std::get_if<SessionOpened>(&result->result))
     return OnRenewed(opened->session, request, received);
@@ -260,7 +260,7 @@ void LockJudge::OnAnsweredBy(CommandIndex asked, const lockservice::RequestBody&
   PAXOS_CHECK("INV-20", answered_by <= current_, request, answered_by, current_);
 }
 
-void LockJudge::OnResult(const LockSpec::Call& call, const lockservice::Result& result) {
+void LockJudge::OnResult(const LockSpec::Call& call, const lockservice::CommandResult& result) {
   if (const auto* error = std::get_if<SessionError>(&result.result)) {
     const bool is_dead = !spec_.MayGoOn(call.session);
     if (*error == SessionError::kExpired) PAXOS_CHECK("INV-17", is_dead, call.session, call.seq);

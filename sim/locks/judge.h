@@ -82,7 +82,7 @@ class LockJudge final : public Observer, private SessionListener {
   // A leader says this log time to a linearizable read that it received at `received`.
   void OnLogTimeTold(LogTime told, Time received);
   // A client gets the result of its call or cancel.
-  void OnResult(const LockSpec::Call& call, const lockservice::Result& result);
+  void OnResult(const LockSpec::Call& call, const lockservice::CommandResult& result);
   // A client is told that a command answers a request that it first sent when `asked` was
   // acknowledged.
   void OnAnsweredBy(CommandIndex asked, const lockservice::RequestBody& request,

@@ -31,7 +31,7 @@ std::string LockTranscript::Describe(const Event& event) const {
   const auto response = Decode<lockservice::Response>(
       text->bytes, lockservice::VersionFor(lockservice::kClientLevel));
   if (!response.has_value()) return Transcript::Describe(event);  // of a door
-  const auto* result = std::get_if<lockservice::Result>(&response->body);
+  const auto* result = std::get_if<lockservice::CommandResult>(&response->body);
   if (result == nullptr) return ToText(*response);
   return "Response{id=" + ToText(response->id) + " index=" + ToText(result->index) + " " +
          OperationText(result->result) + "}";

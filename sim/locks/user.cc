@@ -290,7 +290,7 @@ void LockUser::Acquire() {
   // Longer than a refusal shows, and than what fits the smallest batch.
   if (random_.Chance(1, 32)) options.note.resize(lockservice::kBusyNoteBytesMax + 100, '.');
   const bool is_try = random_.Chance(1, 4);
-  options.mode = is_try ? lockservice::AcquireMode::kTry : lockservice::AcquireMode::kWait;
+  options.mode = is_try ? lockservice::Queueing::kTry : lockservice::Queueing::kWait;
   options.timeout = PickTimeout();
   CallAcquire(options);
 }

@@ -23,7 +23,7 @@ std::string TextOfLockCommand(std::string_view command) {
 std::string TextOf(const lockservice::Request& request) { return Shortened(ToText(request.body)); }
 
 std::string TextOf(const lockservice::Response& response) {
-  const auto* result = std::get_if<lockservice::Result>(&response.body);
+  const auto* result = std::get_if<lockservice::CommandResult>(&response.body);
   const auto* answered = result == nullptr ? nullptr : std::get_if<CallAnswered>(&result->result);
   if (answered == nullptr) return Shortened(ToText(response.body));
   const auto reply = Decode<lockservice::OperationReply>(answered->payload);

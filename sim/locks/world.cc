@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "lockservice/exit_code.h"
+#include "net/service/program/exit_code.h"
 #include "paxos/check.h"
 #include "paxos/core/first_index.h"
 #include "sim/judges/violation.h"
@@ -126,8 +126,8 @@ std::optional<Command> LockWorld::ProbeCommand(std::uint64_t number) const {
 
 // [INV-25] What lockd would end with: its disk failed, holds less than it said, or is gone.
 void LockWorld::OnEnd(NodeId node, const Status& why) {
-  using lockservice::ExitCode;
-  const ExitCode code = lockservice::ExitCodeOf(why);
+  using paxos::cli::ExitCode;
+  const ExitCode code = paxos::cli::ExitCodeOf(why);
   const bool is_listed =
       code == ExitCode::kDisk || code == ExitCode::kDamaged || code == ExitCode::kNoInput;
   PAXOS_CHECK("INV-25", is_listed, node, why, static_cast<int>(code));

@@ -162,7 +162,8 @@ void RunResponses(std::string_view bytes) {
     if (!response) continue;
     client.OnAnswer(now, link, response->id, response->answer);
     for (const EndedCall& call : client.TakeEnded())
-      PAXOS_CHECK("FUZZ", call.audience != Audience::kUser || ended.insert(call.call).second);
+      PAXOS_CHECK("FUZZ",
+                  call.audience != paxos::Audience::kUser || ended.insert(call.call).second);
     if (const auto* answer = std::get_if<QuestionAnswered>(&response->answer)) {
       Reread<StatusReport>(answer->payload);
       Reread<detail::VerdictReport>(answer->payload);

@@ -46,7 +46,7 @@ void ExpectResponsePinned(const std::string& name, const ResponseBody& body) {
 }
 
 void ExpectResultPinned(const std::string& name, const paxos::SessionResult& result) {
-  ExpectResponsePinned("Result." + name, Result{result, paxos::CommandIndex(99)});
+  ExpectResponsePinned("Result." + name, CommandResult{result, paxos::CommandIndex(99)});
 }
 
 void ExpectReplyPinned(const std::string& name, const OperationReply& reply) {
@@ -68,10 +68,10 @@ TEST(ProtocolGoldenTest, SessionRequests) {
 TEST(ProtocolGoldenTest, Calls) {
   ExpectRequestPinned(
       "Call.Acquire.try",
-      CallRequest{kSession, 7, 6, Acquire{"jobs/nightly", kOwner, AcquireMode::kTry, "why"}});
+      CallRequest{kSession, 7, 6, Acquire{"jobs/nightly", kOwner, Queueing::kTry, "why"}});
   ExpectRequestPinned(
       "Call.Acquire.wait",
-      CallRequest{kSession, 7, 6, Acquire{"jobs/nightly", kOwner, AcquireMode::kWait, ""}});
+      CallRequest{kSession, 7, 6, Acquire{"jobs/nightly", kOwner, Queueing::kWait, ""}});
   ExpectRequestPinned("Call.Release",
                       CallRequest{kSession, 8, 7, Release{"jobs/nightly", kOwner, kToken}});
   ExpectRequestPinned("Call.Touch", CallRequest{kSession, 9, 8, Touch{}});
@@ -192,7 +192,7 @@ TEST(ProtocolGoldenTest, TheStateInASnapshot) {
   const SessionId holder = log.Open();
   for (const char* name : {"\xff", "y", "x", "x"}) log.Take(holder, name);
   log.Pass(milliseconds(1500));
-  log.Call(log.Open(), Acquire{"x", kOwner, AcquireMode::kWait, "why"});
+  log.Call(log.Open(), Acquire{"x", kOwner, Queueing::kWait, "why"});
   golden::ExpectBytesPinned("lockservice", "Snapshot",
                             "two sessions, four replies, three locks, a waiter",
                             log.sessions().Snapshot());

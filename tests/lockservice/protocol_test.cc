@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 std::vector<RequestBody> EveryRequest() {
   return {
       OpenRequest{{1, 2}, milliseconds{10'000}},
-      CallRequest{SessionId(5), 7, 6, Acquire{"door", OwnerId(1), AcquireMode::kTry, "why"}},
+      CallRequest{SessionId(5), 7, 6, Acquire{"door", OwnerId(1), Queueing::kTry, "why"}},
       CallRequest{SessionId(5), 8, 6, Release{"door", OwnerId(1), Token(9)}},
       CallRequest{SessionId(5), 9, 6, Touch{}, {2, 5}},
       CancelRequest{SessionId(5), 10, 6, 7, {3, 4}},
@@ -35,7 +35,8 @@ std::vector<RequestBody> EveryRequest() {
 
 std::vector<ResponseBody> EveryResponse() {
   return {
-      Result{paxos::SessionOpened{SessionId(5), milliseconds{10'000}}, paxos::CommandIndex(5)},
+      CommandResult{paxos::SessionOpened{SessionId(5), milliseconds{10'000}},
+                    paxos::CommandIndex(5)},
       Waiting{},
       NotLeader{paxos::NodeId(3), "10.0.0.3:7201"},
       RetryReason::kSuperseded,

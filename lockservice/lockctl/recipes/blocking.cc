@@ -11,7 +11,7 @@
 #include "lockservice/client/deadline_io.h"
 #include "lockservice/lockctl/inspect/lock_report.h"
 #include "lockservice/lockctl/signals.h"
-#include "lockservice/program.h"
+#include "net/service/program/program.h"
 #include "paxos/threads.h"
 
 namespace lockservice {

@@ -9,7 +9,7 @@
 
 #include "lockservice/client/deadline_io.h"
 #include "lockservice/lockctl/lockctl.h"
-#include "lockservice/program.h"
+#include "net/service/program/program.h"
 #include "paxos/threads.h"
 
 namespace lockservice {

@@ -13,7 +13,7 @@
 #include <fstream>
 #include <string_view>
 
-#include "lockservice/exit_code.h"
+#include "net/service/program/exit_code.h"
 
 namespace lockservice::dev {
 namespace {

@@ -8,9 +8,9 @@
 #include "lockservice/lockd/directory/notes.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/objects/lock_table.h"
-#include "lockservice/program.h"
 #include "lockservice/saved_state.h"
 #include "net/service/admin/salvage_newest.h"
+#include "net/service/program/program.h"
 #include "paxos/session/table.h"
 
 namespace lockservice {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "cli/description.h"
-#include "lockservice/roff.h"
+#include "net/service/program/roff.h"
 #include "quorate/version.h"
 
 namespace lockservice {
@@ -49,8 +49,8 @@ inline ProgramDescription DescriptionOf(const CLI::App& app) {
                .options = OptionsOf(app),
                .footer = app.get_footer()},
       .version = QUORATE_VERSION_TEXT,
-      .see_also =
-          ".BR lockctl (1),\n" + RoffText("/usr/share/doc/quorate-lockd/docs/operate/install.md")};
+      .see_also = ".BR lockctl (1),\n" +
+                  paxos::cli::RoffText("/usr/share/doc/quorate-lockd/docs/operate/install.md")};
   for (const CLI::App* command : app.get_subcommands({})) {
     const bool inherits_footer = command->get_footer() == app.get_footer();
     lockd.commands.push_back({.name = command->get_name(),

@@ -18,7 +18,7 @@
 #include "lockservice/lockd/members/join_directory.h"
 #include "lockservice/lockd/members/join_plan.h"
 #include "lockservice/lockd/members/listing.h"
-#include "lockservice/program.h"
+#include "net/service/program/program.h"
 #include "net/tls/early_certificate.h"
 #include "storage/files/file_system.h"
 

@@ -12,7 +12,7 @@
 #include "lockservice/lockd/members/listing.h"
 #include "lockservice/lockd/new_disk.h"
 #include "lockservice/lockd/run_plan.h"
-#include "lockservice/program.h"
+#include "net/service/program/program.h"
 #include "net/socket.h"
 #include "net/tls/tls.h"
 
@@ -220,7 +220,8 @@ bool IsSecondDisk(const Examination& found, const paxos::MembersStatus& members)
 Status CheckCouldServe(const ServeFlags& flags, const JoinFile& joiner) {
   paxos::Result<RunPlan> plan = PlanRunOfJoiner(flags, joiner);
   if (!plan.has_value()) return plan.error();
-  if (Status shared = ShareFiles(flags, RaiseFileLimit(), *plan); !shared.ok()) return shared;
+  if (Status shared = ShareFiles(flags, paxos::cli::RaiseFileLimit(), *plan); !shared.ok())
+    return shared;
   if (!flags.access_file.empty()) {
     if (const paxos::Result<Rules> rules = ReadRules(flags.access_file); !rules.has_value())
       return rules.error();

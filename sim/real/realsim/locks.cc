@@ -287,7 +287,7 @@ class LockServers final : public Deployment {
     PaceOf(client).OnAsking(is_question);
     if (is_question) return Read(user, locks::GetLock{name}).has_value();
     const locks::OwnerId owner = user.session.NewOwner();
-    const auto mode = random.Chance(1, 3) ? locks::AcquireMode::kTry : locks::AcquireMode::kWait;
+    const auto mode = random.Chance(1, 3) ? locks::Queueing::kTry : locks::Queueing::kWait;
     const locks::CallResult taken = Call(user, locks::Acquire{name, owner, mode});
     const auto* const granted = std::get_if<locks::Granted>(&taken);
     if (const auto* const error = std::get_if<locks::CallError>(&taken))

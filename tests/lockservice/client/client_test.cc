@@ -273,7 +273,7 @@ TEST_F(SlowEnsureTest, S16_GoesOnAfterASlowAnswerOrTwo) {
 // A number from a configuration file, say.
 TEST_F(ClientTest, AnAcquireThatNeitherTriesNorWaitsIsRefused) {
   OpenSession();
-  const CallId call = client.Acquire(now, {.name = "door", .mode = AcquireMode{}});
+  const CallId call = client.Acquire(now, {.name = "door", .mode = Queueing{}});
   Take();
   EXPECT_EQ(FailureOf(call), CallFailure::kRefused);
   EXPECT_TRUE(sent.empty());

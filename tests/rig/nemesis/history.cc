@@ -71,7 +71,7 @@ void HistoryRecorder::OnResponse(const LoadClient& client, const lockservice::Re
   const bool is_queued = std::holds_alternative<lockservice::Waiting>(response.body);
   if (is_queued && deal != deals_.end() && !deal->second.queued)
     deal->second.queued = HistoryTime();
-  const auto* result = std::get_if<lockservice::Result>(&response.body);
+  const auto* result = std::get_if<lockservice::CommandResult>(&response.body);
   if (result == nullptr) return;
   const auto request = requests_.extract({client.number(), response.id});
   if (request.empty()) return;

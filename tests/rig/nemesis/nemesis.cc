@@ -11,7 +11,7 @@
 #include <sstream>
 #include <utility>
 
-#include "lockservice/line_writer.h"
+#include "net/service/program/line_writer.h"
 #include "paxos/random.h"
 #include "tests/rig/load/load.h"
 #include "tests/rig/load/watch.h"
@@ -57,7 +57,7 @@ class RivalScript final : public Script {
     acquire.name = lock_;
     acquire.owner = kStruckOwner;
     const std::uint64_t way = random_.Below(4);
-    if (way == 0) acquire.mode = lockservice::AcquireMode::kTry;
+    if (way == 0) acquire.mode = lockservice::Queueing::kTry;
     if (way == 1) acquire.timeout = Work();
     client.Acquire(now, std::move(acquire));
   }
@@ -155,7 +155,7 @@ class Nemesis {
   Load load_;
   std::optional<Updaters> updaters_;
   std::optional<ChangeSeries> series_;
-  lockservice::LineWriter told_{STDERR_FILENO, "lockbench"};  // the load must not wait for readers
+  paxos::cli::LineWriter told_{STDERR_FILENO, "lockbench"};  // the load must not wait for readers
 };
 
 Status Nemesis::Run(NemesisReport& report) {

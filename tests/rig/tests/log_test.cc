@@ -9,8 +9,8 @@ namespace rig::lockcheck_log_test {
 namespace {
 
 using lockservice::Acquire;
-using lockservice::AcquireMode;
 using lockservice::OwnerId;
+using lockservice::Queueing;
 using lockservice::Release;
 using lockservice::Token;
 using paxos::Ballot;
@@ -32,7 +32,7 @@ Command Call(std::uint64_t seq, const lockservice::Operation& operation) {
   return paxos::EncodeCommand(paxos::SessionCall{kSession, seq, 1, paxos::Encode(operation), {}});
 }
 
-const Acquire kAcquire{"a", OwnerId{1}, AcquireMode::kTry, ""};
+const Acquire kAcquire{"a", OwnerId{1}, Queueing::kTry, ""};
 const Release kRelease{"a", OwnerId{1}, Token{1}};
 
 SharedEntry EntryOf(Command command, std::uint64_t round = 1) {

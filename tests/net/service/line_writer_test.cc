@@ -1,4 +1,4 @@
-#include "lockservice/line_writer.h"
+#include "net/service/program/line_writer.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 #include <sstream>
 #include <string>
 
-namespace lockservice::line_writer_test {
+namespace paxos::cli::line_writer_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -126,4 +126,4 @@ TEST_F(LineWriterTest, LeavesTheFlagsAloneAndTakesThemAsTheyAre) {
 }
 
 }  // namespace
-}  // namespace lockservice::line_writer_test
+}  // namespace paxos::cli::line_writer_test

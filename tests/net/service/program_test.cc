@@ -1,5 +1,5 @@
 // How a program ends whose last words nobody reads.
-#include "lockservice/program.h"
+#include "net/service/program/program.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@
 
 #include "paxos/check.h"
 
-namespace lockservice::program_test {
+namespace paxos::cli::program_test {
 namespace {
 
 constexpr int kBug = 70;
@@ -65,4 +65,4 @@ TEST_F(ProgramDeathTest, WhatTheSystemRefusesIsToldOrNot) {
 }
 
 }  // namespace
-}  // namespace lockservice::program_test
+}  // namespace paxos::cli::program_test
