@@ -70,8 +70,10 @@ struct ReadRequest {
   friend bool operator==(const ReadRequest&, const ReadRequest&) = default;
 };
 // S23: answered at once by any server, from the state that it has, with a StaleResult.
-struct StaleReadRequest : ReadRequest {
+struct StaleReadRequest {
   static constexpr const char* kName = "StaleRead";
+  Query query{};
+  friend bool operator==(const StaleReadRequest&, const StaleReadRequest&) = default;
 };
 // About this server alone; answered by any node, leading or not.
 struct StatusRequest {
@@ -81,31 +83,31 @@ struct StatusRequest {
 
 // Says who sends the requests that follow on this connection (docs/operate/security.md). It comes
 // first, at most once, and gets no answer: if the token is wrong, those requests are refused.
-struct LoginRequest : StatusRequest {
+struct LoginRequest {
   static constexpr const char* kName = "Login";
   std::string token{};  // a secret: never log it
   friend bool operator==(const LoginRequest&, const LoginRequest&) = default;
 };
 inline constexpr std::size_t kTokenBytesMax = 1024;
 
-// [M1] Like LoginRequest, the next three derive from StatusRequest so that older visitors compile.
-// client/members_io.h sends them.
+// [M1] client/members_io.h sends the next three.
 //
 // Any server answers at once with a MembersResult, from what its own log says.
-struct MembersRequest : StatusRequest {
+struct MembersRequest {
   static constexpr const char* kName = "Members";
+  friend bool operator==(const MembersRequest&, const MembersRequest&) = default;
 };
 // A MembersRequest with this id is answered again whenever the members change. Clients look for the
 // leader among those, so it leaves out read replicas, which may be far away or dead [M2].
 inline constexpr RequestId kStandingRequest{~std::uint64_t{0}};
 // The leader answers these two at once with a ChangeResult, and others with NotLeader. Send the
 // same request again while the answer is "under way" (paxos/members/change.h).
-struct ChangeMembersRequest : StatusRequest {
+struct ChangeMembersRequest {
   static constexpr const char* kName = "ChangeMembers";
   paxos::MemberChange change{};
   friend bool operator==(const ChangeMembersRequest&, const ChangeMembersRequest&) = default;
 };
-struct HandOverRequest : StatusRequest {
+struct HandOverRequest {
   static constexpr const char* kName = "HandOver";
   paxos::NodeId to{};  // 0: the best of the other voters
   // If `to` is 0: it is done when another one than this leads. 0: the leader that is asked.
@@ -115,15 +117,16 @@ struct HandOverRequest : StatusRequest {
 
 // S23: a stale read if the server's state is known to be younger than `max_age`, and a linearizable
 // one otherwise. Both are answered with a StaleResult, the second with the age 0.
-struct LocalReadRequest : StaleReadRequest {
+struct LocalReadRequest {
   static constexpr const char* kName = "LocalRead";
+  Query query{};
   paxos::Duration max_age{};
   friend bool operator==(const LocalReadRequest&, const LocalReadRequest&) = default;
 };
 
 // Says which process sends the calls that follow on this connection, for the origins of its
 // sessions (objects/origin.h). It gets no answer, and counts only before the first call.
-struct IntroduceRequest : StatusRequest {
+struct IntroduceRequest {
   static constexpr const char* kName = "Introduce";
   std::string program{};
   std::string host{};
@@ -236,22 +239,17 @@ struct StatusResult {
   friend bool operator==(const StatusResult&, const StatusResult&) = default;
 };
 
-// The next two convert to Refused so that older visitors compile. They come only to newer requests.
 struct MembersResult {
   static constexpr const char* kName = "MembersResult";
   paxos::ClusterId cluster{};
   paxos::MembersStatus members{};
   bool has_details = true;  // false: the client may not administer, so each `chosen` is 0
-  // NOLINTNEXTLINE(google-explicit-constructor)
-  operator Refused() const { return {"an answer that was not asked for"}; }
   friend bool operator==(const MembersResult&, const MembersResult&) = default;
 };
 struct ChangeResult {
   static constexpr const char* kName = "ChangeResult";
   paxos::ChangeAnswer answer{};    // never kNotLeader
   paxos::MembersStatus members{};  // as the leader sees them at that moment
-  // NOLINTNEXTLINE(google-explicit-constructor)
-  operator Refused() const { return {"an answer that was not asked for"}; }
   friend bool operator==(const ChangeResult&, const ChangeResult&) = default;
 };
 
@@ -269,10 +267,12 @@ struct Response {
 
 PAXOS_SERIALIZE(CallRequest, session, seq, answered_below, operation, unanswered);
 PAXOS_SERIALIZE(ReadRequest, query);
+PAXOS_SERIALIZE(StaleReadRequest, query);
 PAXOS_SERIALIZE(LocalReadRequest, query, max_age);
 PAXOS_SERIALIZE(StatusRequest);
 PAXOS_SERIALIZE(LoginRequest, token);
 PAXOS_SERIALIZE(IntroduceRequest, program, host, pid);
+PAXOS_SERIALIZE(MembersRequest);
 PAXOS_SERIALIZE(ChangeMembersRequest, change);
 PAXOS_SERIALIZE(HandOverRequest, to, from);
 PAXOS_SERIALIZE(Request, id, body);

@@ -9,6 +9,7 @@
 #include "lockservice/access/secrets.h"
 #include "lockservice/objects/leases/script_commit.h"
 #include "lockservice/objects/leases/upkeep.h"
+#include "lockservice/objects/one_of.h"
 
 namespace lockservice {
 namespace {
@@ -119,14 +120,11 @@ struct Concealer {
     }
   }
 
-  template <class Other>
-  void operator()(Other&) const = delete;
-
   // It may name what a durable owner has left behind elsewhere.
   void operator()(Denied& denied) const {
     Hide(denied.cycle);
     if (!MayRead(denied.name))
-      denied = Denied{{}, denied.why, std::string(kConcealed), 0, {}, denied.cycle};
+      denied = Denied{{}, 0, denied.why, std::string(kConcealed), 0, {}, denied.cycle};
   }
   void operator()(LockDetail& lock) const { Hide(lock.cycle); }
   // Session ids can be guessed, so the origin shows only beside a lock, or to its own user.

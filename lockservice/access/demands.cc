@@ -7,6 +7,7 @@
 #include "lockservice/access/rules.h"
 #include "lockservice/objects/leases/script_commit.h"
 #include "lockservice/objects/leases/upkeep.h"
+#include "lockservice/objects/one_of.h"
 
 namespace lockservice {
 namespace {
@@ -81,9 +82,6 @@ struct AddNeedsOfStep {
 };
 
 struct DemandTable {
-  template <class Other>
-  Demand operator()(const Other&) const = delete;
-
   // ---- operations
   Demand operator()(const Acquire& acquire) const {
     return {"take", Audited::kWithAll, {{Right::kTake, Reach::kName, acquire.name}}};
@@ -177,9 +175,7 @@ struct DemandTable {
   Demand operator()(const KeepHeld& keep) const {
     return OfNames("renew", Audited::kNever, keep.names);
   }
-  Demand operator()(const RetimeHeld& retime) const {
-    return (*this)(static_cast<const KeepHeld&>(retime));
-  }
+  Demand operator()(const RetimeHeld& retime) const { return (*this)(retime.keep); }
   Demand operator()(const FreeHeld& free) const {
     return OfNames("release", Audited::kWithAll, free.names);
   }
@@ -252,8 +248,6 @@ struct DemandTable {
 
   // ---- the checks and writes of a transaction
   struct Part {
-    template <class Other>
-    Need operator()(const Other&) const = delete;
     Need operator()(const VersionIs& is) const { return {Right::kRead, Reach::kName, is.name}; }
     Need operator()(const HeldWith& held) const { return {Right::kRead, Reach::kName, held.name}; }
     Need operator()(const PutValue& put) const { return {Right::kTake, Reach::kName, put.name}; }

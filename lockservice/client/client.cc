@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "lockservice/objects/one_of.h"
 #include "lockservice/reason.h"
 #include "paxos/codec/archive.h"
 #include "paxos/session/in_order.h"
@@ -39,7 +40,7 @@ struct InOwnWords {
   }
   void operator()(paxos::Question& question) const {
     if (id == paxos::detail::kTieRequest) {
-      own = ReadRequest{detail::OpaqueQuery{{}, std::move(question.payload)}};
+      own = ReadRequest{detail::OpaqueQuery{std::move(question.payload)}};
     } else if (question.payload.empty()) {
       own = StatusRequest{};
     } else {
@@ -67,9 +68,6 @@ CallError AsUsersHearIt(CallError error, const std::string& why_session_is_forbi
 
 // An answer to a read stays where it is: Client::Hear gets it.
 struct ForSessions {
-  template <class Other>
-  paxos::SessionAnswer operator()(const Other&) const = delete;
-
   template <detail::OneOf<ReadResult, StaleResult, StatusResult> Result>
   paxos::SessionAnswer operator()(const Result& /*result*/) const {
     return paxos::QuestionAnswered{};
@@ -80,8 +78,8 @@ struct ForSessions {
   }
   // No call of this client asks for these.
   template <detail::OneOf<MembersResult, ChangeResult> AboutMembers>
-  paxos::SessionAnswer operator()(const AboutMembers& result) const {
-    return Refused(result);
+  paxos::SessionAnswer operator()(const AboutMembers& /*result*/) const {
+    return Refused{"an answer that was not asked for"};
   }
 };
 
@@ -191,7 +189,7 @@ CallId Client::ReadLocal(Instant now, Query query, LocalReadOptions options,
   if (std::holds_alternative<Check>(query)) options.max_age = Duration{0};  // [S05]
   if (!options.max_age) return ReadStale(now, std::move(query), timeout);
   if (auto* events = std::get_if<ReadEvents>(&query)) events->wait = {};
-  const RequestBody request = LocalReadRequest{{{std::move(query)}}, *options.max_age};
+  const RequestBody request = LocalReadRequest{std::move(query), *options.max_age};
   const CallId id = calls_.Ask(now, paxos::Encode(request), timeout);
   Advance(now);
   return id;
@@ -199,7 +197,7 @@ CallId Client::ReadLocal(Instant now, Query query, LocalReadOptions options,
 
 CallId Client::ReadStale(Instant now, Query query, std::optional<Duration> timeout) {
   const CallId id =
-      calls_.Ask(now, paxos::Encode(RequestBody(StaleReadRequest{{std::move(query)}})), timeout);
+      calls_.Ask(now, paxos::Encode(RequestBody(StaleReadRequest{std::move(query)})), timeout);
   Advance(now);
   return id;
 }

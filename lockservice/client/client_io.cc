@@ -43,7 +43,7 @@ IntroduceRequest ThisProcess(const ClientIdentity& identity) {
   std::array<char, kOriginTextBytesMax + 1> host{};
   if (gethostname(host.data(), host.size() - 1) == 0) origin.host = host.data();
   origin.Shorten();
-  return {{}, origin.program, origin.host, static_cast<std::uint32_t>(getpid())};
+  return {origin.program, origin.host, static_cast<std::uint32_t>(getpid())};
 }
 
 }  // namespace

@@ -16,7 +16,8 @@ namespace {
 constexpr LockTableOptions kDefaults{};
 constexpr std::size_t kMiB = std::size_t{1024} * 1024;
 
-std::string WhoHolds(const Busy& busy) {
+// For a Busy or a Denied.
+std::string WhoHolds(const auto& busy) {
   std::string who = busy.waiting > 0
                         ? "somebody waits for it"
                         : "kept for a lock-delay, a min-hold or a request for several names";

@@ -57,7 +57,7 @@ paxos::Status ShowToken(const ClientIdentity& identity, paxos::net::Connection& 
             connection.remote() + ": a token is not sent to another machine without TLS"};
   }
   connection.Send(paxos::FrameType::kClientRequest, kClientLevel,
-                  Request{{}, LoginRequest{{}, identity.token}});
+                  Request{{}, LoginRequest{identity.token}});
   return paxos::Status::Ok();
 }
 

@@ -23,7 +23,8 @@ Acquire AsAcquire(const Take& take) {
 // Words the answer to an Acquire as that of a Take.
 CallResult AsAnswerToTake(CallResult result, const std::string& name) {
   if (const auto* granted = std::get_if<Granted>(&result)) return Taken{*granted};
-  if (const auto* busy = std::get_if<Busy>(&result)) return Denied{*busy, Denial::kBusy, name};
+  if (const auto* busy = std::get_if<Busy>(&result))
+    return Denied{busy->holder, busy->waiting, Denial::kBusy, name};
   return result;
 }
 

@@ -223,11 +223,11 @@ paxos::Result<MembersResult> AskServerForMembers(const MembersCall& call) {
 paxos::Result<ChangeResult> ChangeMembers(const MembersCall& call,
                                           const paxos::MemberChange& change) {
   if (Status valid = ValidateChange(change); !valid.ok()) return valid.WithoutEffect();
-  return RepeatAtLeader(call, ChangeMembersRequest{{}, change});
+  return RepeatAtLeader(call, ChangeMembersRequest{change});
 }
 
 paxos::Result<ChangeResult> HandOver(const MembersCall& call, paxos::NodeId to) {
-  return RepeatAtLeader(call, HandOverRequest{{}, to});
+  return RepeatAtLeader(call, HandOverRequest{to});
 }
 
 }  // namespace lockservice

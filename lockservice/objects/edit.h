@@ -131,8 +131,7 @@ struct EditKeys {
   // write that was held up on a client's old connection does nothing.
   paxos::SessionId writer{};
   std::uint32_t resumes = 0;
-  std::int64_t date = 0;        // the time of day at the door, only to show it
-  operator RenewLease() const;  // for older visitors
+  std::int64_t date = 0;  // the time of day at the door, only to show it
   friend bool operator==(const EditKeys&, const EditKeys&) = default;
   friend PAXOS_SERIALIZE(EditKeys, space, steps, writer, resumes, date);
 };
@@ -167,7 +166,7 @@ struct StepResult {
   friend PAXOS_SERIALIZE(StepResult, is_met, page);
 };
 
-struct Edited : Touched {
+struct Edited {
   static constexpr const char* kName = "Edited";
   // Of all that it wrote, but for a placeholder. If it wrote nothing: the newest revision.
   Revision revision{};

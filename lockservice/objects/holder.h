@@ -57,7 +57,6 @@ struct EnterHold {
   // X is given up for S only if the lease was not renewed after this command. Otherwise the holder
   // has both: a call that was delayed must not undo a later exchange.
   paxos::CommandIndex as_of{};
-  operator RenewLease() const;  // for older visitors
   friend bool operator==(const EnterHold&, const EnterHold&) = default;
   friend PAXOS_SERIALIZE(EnterHold, claim, owner, notes, ttl, reentry, queues, as_of);
 };
@@ -78,7 +77,6 @@ struct LeaveHold {
   bool gives_up = false;
   // Unless 0, the holder must have this lease. So a call that was delayed frees no later grant.
   paxos::SessionId lease{};
-  operator RenewLease() const;  // for older visitors
   friend bool operator==(const LeaveHold&, const LeaveHold&) = default;
   friend PAXOS_SERIALIZE(LeaveHold, name, owner, note, mode, request, gives_up, lease);
 };
@@ -89,7 +87,6 @@ struct DrawPermits {
   static constexpr const char* kName = "DrawPermits";
   std::string name{};
   std::uint32_t permits = 1;
-  operator RenewLease() const;  // for older visitors
   friend bool operator==(const DrawPermits&, const DrawPermits&) = default;
   friend PAXOS_SERIALIZE(DrawPermits, name, permits);
 };

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "lockservice/objects/leases/script_commit.h"
+#include "lockservice/objects/one_of.h"
 
 namespace lockservice {
 namespace {
@@ -31,9 +32,6 @@ Status ValidateTakeOfLease(const Take& take) {
 }
 
 struct ValidateAction {
-  template <class Other>
-  Status operator()(const Other&) const = delete;
-
   Status operator()(const OpenLease& open) const {
     if (Status valid = ValidateTtl(open.ttl); !valid.ok()) return valid;
     return ValidateSize("the label", open.label, kLabelBytesMax);
@@ -44,8 +42,9 @@ struct ValidateAction {
     return ValidateHeld(keep.names, keep.proof);
   }
   Status operator()(const RetimeHeld& retime) const {
-    if (retime.ttl == kEndless && !retime.adds) return ValidateHeld(retime.names, retime.proof);
-    return (*this)(static_cast<const KeepHeld&>(retime));
+    const KeepHeld& keep = retime.keep;
+    if (keep.ttl == kEndless && !keep.adds) return ValidateHeld(keep.names, keep.proof);
+    return (*this)(keep);
   }
   Status operator()(const FreeHeld& free) const { return ValidateHeld(free.names, free.proof); }
   Status operator()(const RewriteHeld& rewrite) const {

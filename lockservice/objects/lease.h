@@ -149,13 +149,14 @@ struct FreeHeld {
 // A KeepHeld that does not shorten a lease which was renewed after the command `as_of`: a call that
 // was delayed must not undo a later renewal. It needs kRenewalsLevel.
 // With a `ttl` of kEndless it removes the TTL, or gets kNotHeld after such a renewal.
-struct RetimeHeld : KeepHeld {
+struct RetimeHeld {
   static constexpr const char* kName = "RetimeHeld";
+  KeepHeld keep{};
   paxos::CommandIndex as_of{};  // the index of a read that showed LeaseFacts::renewed
   friend bool operator==(const RetimeHeld&, const RetimeHeld&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, RetimeHeld& r, unsigned version) {
-    serialize(ar, static_cast<KeepHeld&>(r), version);
+    serialize(ar, r.keep, version);
     ar& paxos::Named("as_of", r.as_of);
   }
 };
@@ -185,7 +186,6 @@ struct RewriteHeld {
   OwnerId owner{};
   std::string note{};
   Sequel sequel = Sequel::kValueStays;
-  operator KeepHeld() const { return {{name}, {token}}; }  // for older visitors
   friend bool operator==(const RewriteHeld&, const RewriteHeld&) = default;
   friend PAXOS_SERIALIZE(RewriteHeld, name, token, owner, note, sequel);
 };
@@ -193,25 +193,21 @@ struct RewriteHeld {
 // Records that a door has refused to free a hold of the lease. The refused client was
 // probably its holder, who will not come late. So the lease leaves no expiry marks, unless it is
 // renewed after this. It renews nothing, needs kRenewalsLevel, and gets Leased with only `lease`.
-struct ContestLease : RenewLease {
+struct ContestLease {
   static constexpr const char* kName = "ContestLease";
+  LeaseId lease{};
   friend bool operator==(const ContestLease&, const ContestLease&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, ContestLease& c, unsigned version) {
-    serialize(ar, static_cast<RenewLease&>(c), version);
-  }
+  friend PAXOS_SERIALIZE(ContestLease, lease);
 };
 
 // Records that the lease's client has come back on a new connection. Leased::count says how often
 // that has happened, and edits that name a lower count do nothing (EditKeys::writer). It renews
 // nothing, since the client has not logged in yet, and needs kKeysLevel.
-struct ResumeLease : RenewLease {
+struct ResumeLease {
   static constexpr const char* kName = "ResumeLease";
+  LeaseId lease{};
   friend bool operator==(const ResumeLease&, const ResumeLease&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, ResumeLease& r, unsigned version) {
-    serialize(ar, static_cast<RenewLease&>(r), version);
-  }
+  friend PAXOS_SERIALIZE(ResumeLease, lease);
 };
 
 // As much of a lock as decides what the steps of an ActTogether do. See StandingOf.
@@ -239,15 +235,13 @@ struct ActTogether {
   using Step = std::variant<OpenLease, RenewLease, RetimeHeld, FreeHeld>;
   std::vector<LockStanding> expected{};
   std::vector<Step> steps{};
-  operator RenewLease() const { return {}; }  // for older visitors
   friend bool operator==(const ActTogether&, const ActTogether&) = default;
   friend PAXOS_SERIALIZE(ActTogether, expected, steps);
 };
 
 namespace detail {
-// The last alternative. Further actions travel in its bytes (leases/upkeep.h). It derives from
-// RenewLease so that older visitors compile.
-struct OpaqueAction : RenewLease {
+// Further actions travel in its bytes (leases/upkeep.h).
+struct OpaqueAction {
   static constexpr const char* kName = "Opaque";
   std::string bytes{};
   friend bool operator==(const OpaqueAction&, const OpaqueAction&) = default;
@@ -265,12 +259,11 @@ struct LeaseCall {
   static constexpr const char* kName = "LeaseCall";
   Tenant tenant{};
   LeaseAction action{};
-  operator Touch() const;  // for older visitors
   friend bool operator==(const LeaseCall&, const LeaseCall&) = default;
   friend PAXOS_SERIALIZE(LeaseCall, tenant, action);
 };
 
-struct Leased : Touched {
+struct Leased {
   static constexpr const char* kName = "Leased";
   LeaseId lease{};  // of KeepHeld: that of the first name, as is `ttl`
   // The TTL that this command began. kEndless also if it began none, as TakeInLease does.
@@ -289,7 +282,6 @@ struct DescribeLease {
   static constexpr const char* kName = "DescribeLease";
   std::string name{};
   LeaseId lease{};
-  operator GetTotals() const;  // for older visitors
   friend bool operator==(const DescribeLease&, const DescribeLease&) = default;
   friend PAXOS_SERIALIZE(DescribeLease, name, lease);
 };
@@ -345,7 +337,6 @@ struct LeaseView {
   // that it knows to be late.
   bool is_eased = false;
   std::uint32_t refusals = 0;  // of the name, that a ContestLease has recorded within a day
-  operator Totals() const;     // for older visitors
   friend bool operator==(const LeaseView&, const LeaseView&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, LeaseView& l, unsigned version) {

@@ -20,7 +20,6 @@
 
 #include "lockservice/objects/exclusive.h"
 #include "lockservice/objects/mode.h"
-#include "lockservice/objects/older_visitors.h"
 #include "lockservice/objects/origin.h"
 #include "paxos/types.h"
 #include "quorate/result.h"
@@ -69,7 +68,6 @@ struct Take {
   Queueing queueing = Queueing::kWait;
   std::string note{};
   Terms terms{};
-  operator Touch() const;  // for older visitors
   friend bool operator==(const Take&, const Take&) = default;
   friend PAXOS_SERIALIZE(Take, claims, owner, queueing, note, terms);
 };
@@ -82,7 +80,6 @@ struct Give {
   OwnerId owner{};
   Token token{};
   bool keep_durable = false;  // a confirmed hold stays, as it does when its session ends
-  operator Touch() const;     // for older visitors
   friend bool operator==(const Give&, const Give&) = default;
   friend PAXOS_SERIALIZE(Give, claims, owner, token, keep_durable);
 };
@@ -94,7 +91,6 @@ struct Confirm {
   std::vector<Claim> claims{};
   OwnerId owner{};
   Token token{};
-  operator Touch() const;  // for older visitors
   friend bool operator==(const Confirm&, const Confirm&) = default;
   friend PAXOS_SERIALIZE(Confirm, claims, owner, token);
 };
@@ -106,10 +102,9 @@ struct Confirm {
 struct Break {
   static constexpr const char* kName = "Break";
   std::string name{};
-  std::string reason{};    // at most kBusyNoteBytesMax
-  Token token{};           // only this grant; 0: all
-  bool at_once = false;    // does not wait for the sessions, so two may believe that they hold it
-  operator Touch() const;  // for older visitors
+  std::string reason{};  // at most kBusyNoteBytesMax
+  Token token{};         // only this grant; 0: all
+  bool at_once = false;  // does not wait for the sessions, so two may believe that they hold it
   friend bool operator==(const Break&, const Break&) = default;
   friend PAXOS_SERIALIZE(Break, name, reason, token, at_once);
 };
@@ -153,8 +148,10 @@ struct CycleLink {
 };
 
 // Nothing was changed. `holder`, the oldest one, and `waiting` are those of the lock `name`.
-struct Denied : Busy {
+struct Denied {
   static constexpr const char* kName = "Denied";
+  std::optional<Holder> holder{};  // its note is cut to kBusyNoteBytesMax
+  std::uint64_t waiting = 0;
   Denial why = Denial::kBusy;
   std::string name{};
   std::uint32_t limit = 0;         // of the lock's permits; 0: it has none
@@ -236,7 +233,6 @@ struct Occupancy {
 struct DescribeLock {
   static constexpr const char* kName = "Describe";
   std::string name{};
-  operator GetTotals() const;  // for older visitors
   friend bool operator==(const DescribeLock&, const DescribeLock&) = default;
   friend PAXOS_SERIALIZE(DescribeLock, name);
 };
@@ -249,7 +245,6 @@ struct LockDetail {
   std::uint64_t waiting = 0;
   std::uint32_t limit = 0;
   std::vector<CycleLink> cycle{};  // through one of the first waiters; an Acquire can close one
-  operator Totals() const;         // for older visitors
   friend bool operator==(const LockDetail&, const LockDetail&) = default;
   friend PAXOS_SERIALIZE(LockDetail, holds, waiters, holding, waiting, limit, cycle);
 };

@@ -7,6 +7,7 @@
 #include "lockservice/objects/keys/recipes.h"
 #include "lockservice/objects/leases/lease_actions.h"
 #include "lockservice/objects/lock_table_parts.h"
+#include "lockservice/objects/one_of.h"
 #include "paxos/levels.h"
 
 namespace lockservice {
@@ -91,9 +92,6 @@ struct Execute {
   LockTableParts& table;
   const paxos::CallContext& call;
 
-  template <class Other>
-  std::optional<OperationReply> operator()(const Other&) const = delete;
-
   std::optional<OperationReply> operator()(Acquire& acquire) const {
     if (!IsName(acquire.name)) return LockError::kBadName;  // S25
     if (acquire.note.size() > kNoteBytesMax) return LockError::kNoteTooLong;
@@ -161,9 +159,6 @@ struct Execute {
 
 struct LookUp {
   const LockTableParts& table;
-
-  template <class Other>
-  QueryReply operator()(const Other&) const = delete;
 
   QueryReply operator()(const GetValue& get) const { return table.values.Answer(get); }
   QueryReply operator()(const ListValues& list) const { return table.values.Answer(list); }

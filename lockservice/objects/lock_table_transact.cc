@@ -91,7 +91,7 @@ OperationReply ApplyTransaction(LockTableParts& table, const paxos::CallContext&
   if (auto denied = JudgeGives(table.locks, call.session, transact.gives))
     return *std::move(denied);
 
-  Committed committed{{}, call.index};
+  Committed committed{call.index};
   for (const ValueWrite& write : transact.writes) {
     if (const auto* add = std::get_if<AddToValue>(&write))
       committed.sums.push_back(*table.values.SumOf(*add));

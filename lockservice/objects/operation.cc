@@ -3,14 +3,12 @@
 #include <algorithm>
 
 #include "lockservice/objects/leases/script_commit.h"
+#include "lockservice/objects/one_of.h"
 
 namespace lockservice {
 namespace {
 
 struct ValidateEachOperation {
-  template <class Other>
-  paxos::Status operator()(const Other&) const = delete;
-
   template <detail::OneOf<Acquire, Release, Touch> Plain>
   paxos::Status operator()(const Plain& /*operation*/) const {
     return paxos::Status::Ok();
@@ -26,9 +24,6 @@ struct ValidateEachOperation {
 };
 
 struct AddsSomething {
-  template <class Other>
-  bool operator()(const Other&) const = delete;
-
   template <detail::OneOf<Acquire, Take, OpenLease, TakeInLease, EnterHold, DrawPermits> Adding>
   bool operator()(const Adding& /*operation*/) const {
     return true;

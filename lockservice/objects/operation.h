@@ -25,7 +25,6 @@ struct Traced {
   using Inner = std::variant<Acquire, Take, Transact, LeaseCall>;
   Origin origin{};
   Inner operation{};
-  operator Touch() const;  // for older visitors
   friend bool operator==(const Traced&, const Traced&) = default;
   friend PAXOS_SERIALIZE(Traced, origin, operation);
 };
@@ -76,7 +75,6 @@ inline Operation WithoutOrigin(Operation operation) {
 
 }  // namespace detail
 
-// Each of the last five derives from an earlier one, so a visitor of those takes them too.
 using OperationReply = std::variant<LockError, Granted, Busy, Released, Touched, Taken, Denied,
                                     Committed, Leased, Edited>;
 

@@ -2,6 +2,8 @@
 
 #include <numeric>
 
+#include "lockservice/objects/one_of.h"
+
 namespace lockservice {
 namespace {
 
@@ -15,9 +17,6 @@ std::size_t SizeOfAll(const std::vector<Thing>& things) {
 }
 
 struct SizeOfReply {
-  template <class Other>
-  std::size_t operator()(const Other&) const = delete;
-
   template <detail::OneOf<TokenStanding, Totals> Numbers>
   std::size_t operator()(const Numbers& /*reply*/) const {
     return kNumberBytesMax;

@@ -46,9 +46,12 @@ struct ListLocks {
   std::uint32_t limit = 1000;
   friend bool operator==(const ListLocks&, const ListLocks&) = default;
 };
-// The same, answered by LockModes.
-struct ListModes : ListLocks {
+// As ListLocks, but answered by LockModes.
+struct ListModes {
   static constexpr const char* kName = "ListModes";
+  std::string prefix{};
+  std::string after{};
+  std::uint32_t limit = 1000;
   bool all = false;  // also locks without a holder, such as those that a min-hold keeps
   friend bool operator==(const ListModes&, const ListModes&) = default;
 };
@@ -68,9 +71,9 @@ struct GetTotals {
 };
 
 namespace detail {
-// The last alternative. Further queries travel in its bytes (server/inventory.h), and their answers
-// in those of a ValueView. It derives from GetTotals so that older visitors compile.
-struct OpaqueQuery : GetTotals {
+// Further queries travel in its bytes (server/inventory.h), and their answers
+// in those of a ValueView.
+struct OpaqueQuery {
   static constexpr const char* kName = "Opaque";
   std::string bytes{};
   friend bool operator==(const OpaqueQuery&, const OpaqueQuery&) = default;
@@ -181,11 +184,7 @@ std::size_t SizeBound(const QueryReply& reply);
 PAXOS_SERIALIZE(Check, name, token);
 PAXOS_SERIALIZE(GetLock, name);
 PAXOS_SERIALIZE(ListLocks, prefix, after, limit);
-template <class Archive>
-void serialize(Archive& ar, ListModes& q, unsigned version) {
-  serialize(ar, static_cast<ListLocks&>(q), version);
-  ar& paxos::Named("all", q.all);
-}
+PAXOS_SERIALIZE(ListModes, prefix, after, limit, all);
 PAXOS_SERIALIZE(GetQueue, name);
 PAXOS_SERIALIZE(GetSession, session);
 PAXOS_SERIALIZE(GetTotals);

@@ -47,12 +47,11 @@ struct Transact {
   std::vector<ValueWrite> writes{};  // each name at most once
   std::optional<Take> take{};        // always a try, whatever it says
   std::vector<Give> gives{};
-  operator Touch() const;  // for older visitors
   friend bool operator==(const Transact&, const Transact&) = default;
   friend PAXOS_SERIALIZE(Transact, owner, checks, writes, take, gives);
 };
 
-struct Committed : Touched {
+struct Committed {
   static constexpr const char* kName = "Committed";
   Version version{};                 // of all that it wrote
   std::vector<std::int64_t> sums{};  // one for each AddToValue

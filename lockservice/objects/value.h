@@ -11,7 +11,6 @@
 #include <variant>
 #include <vector>
 
-#include "lockservice/objects/older_visitors.h"
 #include "paxos/codec/archive.h"
 #include "paxos/session/id.h"
 #include "paxos/types.h"
@@ -70,7 +69,6 @@ inline const std::string& NameOf(const ValueWrite& write) {
 struct GetValue {
   static constexpr const char* kName = "GetValue";
   std::string name{};
-  operator GetTotals() const;  // for older visitors
   friend bool operator==(const GetValue&, const GetValue&) = default;
   friend PAXOS_SERIALIZE(GetValue, name);
 };
@@ -81,7 +79,6 @@ struct ListValues {
   std::string prefix{};
   std::string after{};
   std::uint32_t limit = 1000;
-  operator GetTotals() const;  // for older visitors
   friend bool operator==(const ListValues&, const ListValues&) = default;
   friend PAXOS_SERIALIZE(ListValues, prefix, after, limit);
 };
@@ -92,7 +89,6 @@ struct ValueView {
   std::string bytes{};
   Version version{};
   paxos::SessionId session{};  // with which it ends; 0: none
-  operator Totals() const;     // for older visitors
   friend bool operator==(const ValueView&, const ValueView&) = default;
   friend PAXOS_SERIALIZE(ValueView, name, bytes, version, session);
 };
@@ -100,8 +96,7 @@ struct ValueView {
 struct ValueViews {
   static constexpr const char* kName = "Values";
   std::vector<ValueView> values{};
-  bool more = false;        // ask again with `after` = the last name
-  operator Totals() const;  // for older visitors
+  bool more = false;  // ask again with `after` = the last name
   friend bool operator==(const ValueViews&, const ValueViews&) = default;
   friend PAXOS_SERIALIZE(ValueViews, values, more);
 };

@@ -16,7 +16,6 @@
 
 #include "lockservice/objects/exclusive.h"
 #include "lockservice/objects/mode.h"
-#include "lockservice/objects/older_visitors.h"
 #include "paxos/session/events.h"
 #include "paxos/types.h"
 
@@ -74,8 +73,7 @@ struct ReadEvents {
   EventPosition after{};
   // While there is no event, the answer may wait so long, and at most kWatchWaitMax.
   std::chrono::milliseconds wait{};
-  std::uint32_t limit = 0;     // 0: as many as one answer takes
-  operator GetTotals() const;  // for older visitors
+  std::uint32_t limit = 0;  // 0: as many as one answer takes
   friend bool operator==(const ReadEvents&, const ReadEvents&) = default;
   friend PAXOS_SERIALIZE(ReadEvents, name, is_prefix, after, wait, limit);
 };
@@ -88,7 +86,6 @@ struct EventPage {
   // Events behind `after` are forgotten, and the page begins with the oldest one that is kept. A
   // watcher reads the state again.
   bool compacted = false;
-  operator Totals() const;  // for older visitors
   friend bool operator==(const EventPage&, const EventPage&) = default;
   friend PAXOS_SERIALIZE(EventPage, events, through, more, compacted);
 };

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "lockservice/member_rules.h"
+#include "lockservice/objects/one_of.h"
 #include "lockservice/server/inventory.h"
 #include "paxos/check.h"
 #include "paxos/codec/archive.h"
@@ -46,9 +47,6 @@ Verdict CheckMaxHold(const Operation& operation) {
 
 // One opinion for each thing that can be asked.
 struct Judge {
-  template <class Other>
-  Verdict operator()(const Other&) const = delete;
-
   Verdict operator()(const Acquire& acquire) const {
     const Verdict verdict = VerdictOf(ValidateSize("the note", acquire.note, kNoteBytesMax));
     return verdict ? verdict : CheckName(acquire.name);

@@ -68,21 +68,22 @@ std::vector<std::string> Inventory::LocksOf(paxos::SessionId session) const {
 
 std::set<LeaseId> Inventory::LeasesRenewedBy(const LeaseCall& call) const {
   std::set<LeaseId> renewed;
-  const auto add = [&]<class Action>(const Action& action) {
-    if constexpr (std::same_as<Action, RenewLease>) {
-      renewed.insert(action.lease);
-    } else if constexpr (std::derived_from<Action, KeepHeld>) {
-      const Token token = action.proof.token;
-      for (const std::string& name : action.names) {
-        const LockState& lock = table_.locks.Look(name);
-        if (const auto hold = token == Token{} ? lock.FindExclusive() : lock.FindGranted(token))
-          renewed.insert((*hold)->holder.session);
-      }
+  const auto add_holders = [&](const KeepHeld& keep) {
+    const Token token = keep.proof.token;
+    for (const std::string& name : keep.names) {
+      const LockState& lock = table_.locks.Look(name);
+      if (const auto hold = token == Token{} ? lock.FindExclusive() : lock.FindGranted(token))
+        renewed.insert((*hold)->holder.session);
     }
   };
-  std::visit(add, call.action);
+  const auto add = [&](const auto& action) {
+    if (const auto* renew = std::get_if<RenewLease>(&action)) renewed.insert(renew->lease);
+    if (const auto* retime = std::get_if<RetimeHeld>(&action)) add_holders(retime->keep);
+  };
+  add(call.action);
+  if (const auto* keep = std::get_if<KeepHeld>(&call.action)) add_holders(*keep);
   if (const std::optional<ScriptCommit> commit = AsScriptCommit(call.action)) {
-    for (const ActTogether::Step& step : commit->together.steps) std::visit(add, step);
+    for (const ActTogether::Step& step : commit->together.steps) add(step);
   }
   std::erase_if(renewed, [&](LeaseId id) {
     const auto lease = table_.leases.all().find(id);

@@ -195,8 +195,6 @@ class Server final : private paxos::SessionServerEvents {
 
   // ---- one per request type
   void Serve(paxos::Instant now, ConnectionId from, Request&& request);
-  template <class Other>
-  void On(const Asker&, const Other&) = delete;
   void On(const Asker& asker, OpenRequest open);
   void On(const Asker& asker, CallRequest&& call);
   void On(const Asker& asker, CancelRequest cancel);

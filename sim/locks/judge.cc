@@ -448,9 +448,9 @@ void LockJudge::CheckAge(CommandIndex state, std::optional<Duration> age, Time a
 void LockJudge::OnLocalResult(const lockservice::RequestBody& request, Time received,
                               const lockservice::StaleResult& result) {
   const auto* bounded = std::get_if<lockservice::LocalReadRequest>(&request);
-  const lockservice::ReadRequest& read =
-      bounded != nullptr ? *bounded : std::get<lockservice::StaleReadRequest>(request);
-  CheckWhole(read.query, result);
+  const lockservice::Query& query =
+      bounded != nullptr ? bounded->query : std::get<lockservice::StaleReadRequest>(request).query;
+  CheckWhole(query, result);
   CheckAge(result.index, result.age, received);
   if (bounded == nullptr) return;
   const bool is_young_enough = result.age && *result.age <= bounded->max_age;

@@ -104,7 +104,7 @@ Seeds Commands() {
           restore_and_tick + of_lease(1, FreeHeld{{"a"}, {Token{3}}}) +
           of_lease(2, CloseLease{lease}),
       of_lease(1, OpenLease{seconds{5}}) + CallBy(2, plain) + of_lease(1, contends) +
-          of_lease(1, creates) + of_lease(1, ResumeLease{{lease}}) +
+          of_lease(1, creates) + of_lease(1, ResumeLease{lease}) +
           of_lease(1, EditKeys{.steps = {DeleteKeys{{"a/", "a0"}, true}}}) + restore_and_tick,
       of_lease(1, EnterHold{{"a"}, {}, {"n"}, seconds{5}}) +
           of_lease(2, EnterHold{{"a"}, {}, {"m"}, seconds{5}, Reentry::kCounts, true}) +
@@ -127,7 +127,7 @@ void RunState(std::string_view state) {
     static_cast<void>(machine.locks.Answer(DescribeLock{held.name}));
     static_cast<void>(machine.locks.Answer(DescribeLease{held.name}));
   }
-  static_cast<void>(machine.locks.Answer(ListModes{{}, true}));
+  static_cast<void>(machine.locks.Answer(ListModes{.all = true}));
   static_cast<void>(machine.locks.Answer(ReadEvents{"", true}));
   static_cast<void>(
       machine.locks.Read({.list = {{"", ""}}, .at = machine.locks.key_history().forgotten()}));

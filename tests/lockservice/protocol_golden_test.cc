@@ -220,19 +220,19 @@ TEST(ProtocolGoldenTest, RequestsOfLevel2) {
   const std::vector<Query> queries{DescribeLock{"x"}, GetValue{"v"}, ListValues{"p", "q", 3},
                                    ReadEvents{"p", true, {Version(9), 2}, milliseconds(4), 5}};
   golden::ExpectBytesPinned("lockservice", "Queries.level2", "one of each", paxos::Encode(queries));
-  ExpectRequestPinned("StaleRead", StaleReadRequest{{GetTotals{}}});
+  ExpectRequestPinned("StaleRead", StaleReadRequest{GetTotals{}});
   ExpectResponsePinned("Stale", StaleResult{{Totals{}, Version(9)}, milliseconds(4)});
 }
 
 TEST(ProtocolGoldenTest, AReadWithAGreatestAge) {
-  ExpectRequestPinned("LocalRead", LocalReadRequest{{{GetTotals{}}}, milliseconds(4)});
+  ExpectRequestPinned("LocalRead", LocalReadRequest{GetTotals{}, milliseconds(4)});
 }
 
 TEST(ProtocolGoldenTest, AListWithModes) {
   const LockModes modes{{{LockView{"x"}}, true}, {{Mode::kPermits, 2, 3, 4}}};
   golden::ExpectBytesPinned(
       "lockservice", "ListModes.level2", "the query and its answer",
-      paxos::Encode(Query(ListModes{{"p", "q", 3}, true})) + paxos::Encode(QueryReply(modes)));
+      paxos::Encode(Query(ListModes{"p", "q", 3, true})) + paxos::Encode(QueryReply(modes)));
 }
 
 // The sessions keep their replies, so these are pinned too.
@@ -272,7 +272,7 @@ TEST(ProtocolGoldenTest, RequestsAndRepliesOfLevel3) {
   golden::ExpectBytesPinned("lockservice", "Operations.level3", "one of each action",
                             paxos::Encode(operations));
   ExpectRequestPinned("Read.Lease", ReadRequest{DescribeLease{"x", kSession}});
-  ExpectReplyPinned("Leased", Leased{{}, kSession, milliseconds(4), Taken{{kToken, 1}}, 2});
+  ExpectReplyPinned("Leased", Leased{kSession, milliseconds(4), Taken{{kToken, 1}}, 2});
   const LeaseFacts facts{kSession, {Door::kHttp, "user"},           milliseconds(4),
                          "label",  paxos::LogTime(milliseconds(9)), true};
   ExpectReadPinned("Lease", LeaseView{facts, true, SampleHolder(), false, kToken});
@@ -283,11 +283,11 @@ TEST(ProtocolGoldenTest, RequestsAndAnswersAboutMembers) {
   const paxos::MemberInfo member{NodeId(4), "n4", "h:1", "h:2", 5, paxos::MemberRole::kLearner,
                                  NodeId(3), true};
   ExpectRequestPinned("Members", MembersRequest{});
-  ExpectRequestPinned("Members.Add", ChangeMembersRequest{{}, paxos::AddMember{member}});
-  ExpectRequestPinned("Members.Remove", ChangeMembersRequest{{}, paxos::RemoveMember{NodeId(3)}});
+  ExpectRequestPinned("Members.Add", ChangeMembersRequest{paxos::AddMember{member}});
+  ExpectRequestPinned("Members.Remove", ChangeMembersRequest{paxos::RemoveMember{NodeId(3)}});
   ExpectRequestPinned("Members.Update",
-                      ChangeMembersRequest{{}, paxos::UpdateMember{NodeId(3), "h:3", {}, 7}});
-  ExpectRequestPinned("HandOver", HandOverRequest{{}, NodeId(2), NodeId(1)});
+                      ChangeMembersRequest{paxos::UpdateMember{NodeId(3), "h:3", {}, 7}});
+  ExpectRequestPinned("HandOver", HandOverRequest{NodeId(2), NodeId(1)});
   const paxos::MemberHealth health{paxos::Slot(19), milliseconds(4), true};
   const paxos::MembersStatus listing{.node = NodeId(1),
                                      .leader = NodeId(1),
@@ -323,7 +323,7 @@ TEST(ProtocolGoldenTest, WhatCameWithLevel4) {
   const Operation retime = LeaseCall{{Door::kHttp}, RetimeHeld{keep, paxos::CommandIndex(99)}};
   golden::ExpectBytesPinned("lockservice", "Operations.level4", "a RetimeHeld",
                             paxos::Encode(retime));
-  const Operation contest = LeaseCall{{Door::kRedis}, ContestLease{{LeaseId{99}}}};
+  const Operation contest = LeaseCall{{Door::kRedis}, ContestLease{LeaseId{99}}};
   golden::ExpectBytesPinned("lockservice", "Contest.level4", "a ContestLease",
                             paxos::Encode(contest));
   std::string bytes;
@@ -363,7 +363,7 @@ TEST(ProtocolGoldenTest, TheOriginsOfLevel4) {
   log.Call(waiter, traced);
   std::string bytes = paxos::Encode(traced);
   paxos::BinaryWriter writer(&bytes, VersionFor(kOriginsClientLevel));
-  writer.Write(RequestBody(IntroduceRequest{{}, "program", "host", 300}));
+  writer.Write(RequestBody(IntroduceRequest{"program", "host", 300}));
   for (const Query& query :
        {Query(DescribeLock{"x"}), Query(ListModes{}), Query(GetSession{waiter})})
     writer.Write(log.locks().Answer(query));
@@ -430,7 +430,7 @@ TEST(ProtocolGoldenTest, U1_ScriptsAndExcusedKeysComeWithLevel8) {
   }
   log.Call(session,
            LeaseCall{{Door::kEtcd},
-                     ContestLease{{log.Ask<LockView>(GetLock{"k"}).holder.value().session}}});
+                     ContestLease{log.Ask<LockView>(GetLock{"k"}).holder.value().session}});
   golden::ExpectBytesPinned("lockservice", "SnapshotWithExcuse.level8",
                             "a companion and an excused key", log.sessions().Snapshot());
   LockLog restored;
@@ -457,7 +457,7 @@ TEST(ProtocolGoldenTest, U1_NewTokensAndThePastsOfLeasesComeWithLevel9) {
     act(draw);
     EXPECT_EQ(view().holder.value_or(Holder{}).token > before.token, level == kTakeoversLevel);
   }
-  act(ContestLease{{view().lease.value_or(LeaseFacts{}).id}});
+  act(ContestLease{view().lease.value_or(LeaseFacts{}).id});
   act(KeepHeld{{"k"}, {}, milliseconds(9)});
   act(detail::ActionFor({.notes = {{"k", "new"}}}));
   EXPECT_TRUE(view().is_rewritten && view().is_eased && view().refusals == 1);
@@ -567,7 +567,7 @@ TEST(ProtocolGoldenTest, TheEditsAndTheStateOfLevel5) {
                       1,
                       1'700'000'000'000};
   std::string bytes;
-  for (const LeaseAction& action : std::vector<LeaseAction>{ResumeLease{{lease}}, flat, tree}) {
+  for (const LeaseAction& action : std::vector<LeaseAction>{ResumeLease{lease}, flat, tree}) {
     const Operation operation = LeaseCall{tenant, action};
     bytes += paxos::Encode(operation) + log.Call(session, operation).reply.value_or("");
   }

@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <type_traits>
+#include <variant>
 #include <vector>
 
 #include "paxos/codec/archive.h"
@@ -25,11 +27,11 @@ std::vector<RequestBody> EveryRequest() {
       CloseRequest{SessionId(5)},
       ReadRequest{ListLocks{"jobs/", "jobs/a", 10}},
       StatusRequest{},
-      LoginRequest{{}, "token"},
+      LoginRequest{"token"},
       MembersRequest{},
-      ChangeMembersRequest{{}, paxos::AddMember{{paxos::NodeId(4), "n4", "h:1", "h:2"}}},
-      HandOverRequest{{}, paxos::NodeId(2)},
-      LocalReadRequest{{{GetLock{"door"}}}, milliseconds{1500}},
+      ChangeMembersRequest{paxos::AddMember{{paxos::NodeId(4), "n4", "h:1", "h:2"}}},
+      HandOverRequest{paxos::NodeId(2)},
+      LocalReadRequest{GetLock{"door"}, milliseconds{1500}},
   };
 }
 
@@ -81,48 +83,25 @@ TEST(ProtocolTest, AnUnknownRetryReasonIsDamaged) {
   EXPECT_FALSE(paxos::Decode<Response>(bytes).has_value());
 }
 
-// As a program for the first release has it.
-struct OlderVisitor {
-  int operator()(const Acquire& /*operation*/) const { return 1; }
-  int operator()(const Release& /*operation*/) const { return 2; }
-  int operator()(const Touch& /*operation*/) const { return 3; }
+// How many alternatives of the variant a visitor would take for another one.
+template <class Variant>
+constexpr int kConversionsIn = 0;
+template <class From, class... To>
+constexpr int kConversionsOf = (int{std::is_convertible_v<From, To>} + ...) - 1;
+template <class... Each>
+constexpr int kConversionsIn<std::variant<Each...>> = (kConversionsOf<Each, Each...> + ...);
 
-  int operator()(const Check& /*query*/) const { return 1; }
-  int operator()(const GetLock& /*query*/) const { return 2; }
-  int operator()(const ListLocks& /*query*/) const { return 3; }
-  int operator()(const GetQueue& /*query*/) const { return 4; }
-  int operator()(const GetSession& /*query*/) const { return 5; }
-  int operator()(const GetTotals& /*query*/) const { return 6; }
-
-  int operator()(TokenStanding /*reply*/) const { return 1; }
-  int operator()(const LockView& /*reply*/) const { return 2; }
-  int operator()(const LockViews& /*reply*/) const { return 3; }
-  int operator()(const QueueView& /*reply*/) const { return 4; }
-  int operator()(const SessionView& /*reply*/) const { return 5; }
-  int operator()(const Totals& /*reply*/) const { return 6; }
-};
-
-TEST(ProtocolTest, S31_VisitorsOfTheFirstReleaseGoOnWorking) {
-  EXPECT_EQ(std::visit(OlderVisitor{}, Operation(Release{})), 2);
-  EXPECT_EQ(std::visit(OlderVisitor{}, Query(GetQueue{})), 4);
-  EXPECT_EQ(std::visit(OlderVisitor{}, QueryReply(SessionView{})), 5);
-  EXPECT_EQ(std::visit(OlderVisitor{}, QueryReply(LockModes{})), 3);
+TEST(ProtocolTest, NoRequestPassesForAnother) {
+  EXPECT_EQ(kConversionsIn<RequestBody>, 0);
+  EXPECT_EQ(kConversionsIn<Operation>, 0);
+  EXPECT_EQ(kConversionsIn<LeaseAction>, 0);
+  EXPECT_EQ(kConversionsIn<Query>, 0);
 }
 
-// As the product writes them (objects/older_visitors.h).
-struct StrictVisitor {
-  template <class Other>
-  void operator()(const Other&) const = delete;
-  void operator()(const Touch& /*operation*/) const {}
-  template <detail::OneOf<StatusRequest, LoginRequest> Listed>
-  void operator()(const Listed& /*request*/) const {}
-};
-
-TEST(ProtocolTest, AStrictVisitorTakesNoAlternativeForAnother) {
-  EXPECT_TRUE((std::is_invocable_v<StrictVisitor, Touch>));
-  EXPECT_TRUE((std::is_invocable_v<StrictVisitor, LoginRequest>));
-  EXPECT_FALSE((std::is_invocable_v<StrictVisitor, Break>));
-  EXPECT_FALSE((std::is_invocable_v<StrictVisitor, ChangeMembersRequest>));
+TEST(ProtocolTest, AnAnswerPassesOnlyForTheAnswerThatItExtends) {
+  EXPECT_EQ(kConversionsIn<OperationReply>, 1);  // Taken for Granted
+  EXPECT_EQ(kConversionsIn<QueryReply>, 1);      // LockModes for LockViews
+  EXPECT_EQ(kConversionsIn<ResponseBody>, 1);    // StaleResult for ReadResult
 }
 
 }  // namespace

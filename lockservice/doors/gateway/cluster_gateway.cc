@@ -492,7 +492,7 @@ void ClusterGateway::CloseUnheard(const Tenant& tenant, LeaseId lease) {
 
 Denied ClusterGateway::BusyAt(const std::string& name) const {
   auto view = std::get<LockView>(server_.locks().Answer(GetLock{name}));
-  return {{std::move(view.holder), view.waiting}, Denial::kBusy, name};
+  return {std::move(view.holder), view.waiting, Denial::kBusy, name};
 }
 
 // A read comes here only with an error.

@@ -3,15 +3,13 @@
 #include <variant>
 
 #include "lockservice/client/denial.h"
+#include "lockservice/objects/one_of.h"
 #include "lockservice/server/checks.h"
 
 namespace lockservice::doors {
 namespace {
 
 struct ResultAsReply {
-  template <class Other>
-  paxos::Result<OperationReply> operator()(const Other&) const = delete;
-
   template <lockservice::detail::OneOf<LockError, Granted, Busy, Released, Touched, Taken, Denied,
                                        Committed, Leased, Edited>
                 Reply>

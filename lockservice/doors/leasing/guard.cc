@@ -86,7 +86,7 @@ void Contest(const Steps& steps, const std::set<LeaseId>& leases, const Then<>& 
   if (leases.empty()) return then();
   const auto left = std::make_shared<std::size_t>(leases.size());
   for (const LeaseId lease : leases) {
-    steps.Act(ContestLease{{lease}}, [left, then](const OperationReply& /*reply*/) {
+    steps.Act(ContestLease{lease}, [left, then](const OperationReply& /*reply*/) {
       if (--*left == 0) then();
     });
   }

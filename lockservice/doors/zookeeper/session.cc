@@ -51,7 +51,7 @@ void Session::OnDescribed(LeaseId id, const ReadResult& read, paxos::Instant ask
     return Lose(SessionHasEnded());
   timeout_ = leasing::Unpadded(lease->ttl);
   resumed_until_ = asked + (*lease->deadline - read.log_time);
-  Call(ResumeLease{{id}});
+  Call(ResumeLease{id});
 }
 
 // After a resume, the read comes behind the last edit that a former connection can have made. For

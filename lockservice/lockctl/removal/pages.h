@@ -9,7 +9,7 @@ namespace lockservice {
 
 template <class List>
 Answer<detail::InventoryPage<typename List::Item>> AskForPage(Cluster& cluster, const List& list) {
-  const detail::OpaqueQuery query{{}, paxos::Encode(detail::InventoryQuery{list})};
+  const detail::OpaqueQuery query{paxos::Encode(detail::InventoryQuery{list})};
   const Answer<ValueView> answer = Ask<ValueView>(cluster, query);
   if (!answer.view) return {.exit_code = answer.exit_code};
   auto page = paxos::Decode<detail::InventoryPage<typename List::Item>>(answer.view->bytes);

@@ -210,7 +210,7 @@ class ScriptRun {
     std::optional<std::int64_t> sum = is_absent ? 0 : NumberInValue(value.bytes);
     for (auto [each, end] = open_.added.equal_range(value.name); each != end; ++each)
       if (sum && __builtin_add_overflow(*sum, each->second, &*sum)) sum.reset();
-    if (!sum) return BadWord(Explain(Denied{{}, Denial::kNotANumber, value.name}));
+    if (!sum) return BadWord(Explain(Denied{{}, 0, Denial::kNotANumber, value.name}));
     return ValueView{value.name, std::to_string(*sum)};
   }
 

@@ -40,7 +40,7 @@ class Editor {
         is_skipped_(edit.steps.size()) {}
 
   Edited Run(std::uint32_t resumes) {
-    Edited edited{{}, keys_.revision(), keys_.now().index};
+    Edited edited{keys_.revision(), keys_.now().index};
     if (edit_.writer != LeaseId{}) edited.fault = CheckLease(edit_.writer);
     if (edited.fault == EditFault::kNone && resumes != edit_.resumes)
       edited.fault = EditFault::kResumed;
@@ -55,7 +55,7 @@ class Editor {
       const EditFault fault = is_skipped_[at_] ? EditFault::kNone : DoStep(edited.results[at_]);
       if (fault == EditFault::kNone) continue;
       keys_.UndoDraft();
-      return {{}, edited.revision, edited.version, {}, fault, static_cast<std::uint32_t>(at_)};
+      return {edited.revision, edited.version, {}, fault, static_cast<std::uint32_t>(at_)};
     }
     const std::vector<KeyEvent> changes = keys_.Publish();
     if (changes.empty()) return edited;

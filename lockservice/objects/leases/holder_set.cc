@@ -109,7 +109,7 @@ OperationReply HolderSet::EnterAgain(Entry& entry, const EnterHold& enter) {
   const LockHold& hold = **HoldOf(name, owner, mode);
   Taken taken{{hold.holder.token, hold.holder.count}};
   if (mode == Mode::kPermits) taken.places[name] = hold.extras().places;
-  return Leased{{}, lease.id, enter.ttl, std::move(taken)};
+  return Leased{lease.id, enter.ttl, std::move(taken)};
 }
 
 OperationReply HolderSet::EnterPermits(const Tenant& tenant, const EnterHold& enter) {
@@ -163,7 +163,7 @@ bool HolderSet::Rename(const Tenant& tenant, const Holder& holder, const NewNote
 
 OperationReply HolderSet::Leave(const Tenant& tenant, const LeaveHold& leave) {
   if (const auto known = had_more_.find(leave.request); known != had_more_.end())  // [S36]
-    return Leased{{}, {}, {}, {}, known->second ? 1U : 0U};
+    return Leased{{}, {}, {}, known->second ? 1U : 0U};
   const Entry* const entry = Live({tenant.door, tenant.user, leave.name, leave.note, leave.owner});
   if (entry == nullptr || entry->is_queued != leave.gives_up) return LockError::kNotHeld;
   const LeaseId id = entry->lease;
@@ -182,7 +182,7 @@ OperationReply HolderSet::Leave(const Tenant& tenant, const LeaveHold& leave) {
     leases_.Prolong(lease, lease.ttl);
   }
   if (leave.request != 0) Remember(leave.request, has_more);
-  return Leased{{}, {}, {}, {}, has_more ? 1U : 0U};
+  return Leased{{}, {}, {}, has_more ? 1U : 0U};
 }
 
 void HolderSet::Remember(std::uint64_t request, bool has_more) {

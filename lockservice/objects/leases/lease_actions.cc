@@ -35,7 +35,7 @@ const Claim* LeaseActions::ClaimOnACompanion(const OpenLease& open) const {
 std::optional<OperationReply> LeaseActions::Do(OpenLease& open) {
   if (!set_.HasRoomFor(tenant_, open.label)) return LockError::kTooManyLocks;
   const LeaseId id = set_.NewId(opened_);
-  std::optional<OperationReply> reply = Leased{{}, id};
+  std::optional<OperationReply> reply = Leased{id};
   if (open.take) reply = TakeFor(RequestForLease(id, now_, *std::move(open.take)));
   auto* leased = reply ? std::get_if<Leased>(&*reply) : nullptr;
   if (reply && leased == nullptr) {
@@ -57,13 +57,13 @@ std::optional<OperationReply> LeaseActions::Do(RenewLease& renew) {
   LeaseFacts& lease = leases_.at(renew.lease);
   if (!MayGoOn(lease)) return LockError::kNotHeld;
   set_.Prolong(lease, lease.ttl);
-  return Leased{{}, lease.id, lease.ttl};
+  return Leased{lease.id, lease.ttl};
 }
 
 std::optional<OperationReply> LeaseActions::Do(ResumeLease& resume) {
   if (const auto error = WhyNot(resume.lease)) return *error;
   if (!MayGoOn(leases_.at(resume.lease))) return LockError::kNotHeld;
-  return Leased{{}, resume.lease, {}, {}, ++set_.resumes_[resume.lease]};
+  return Leased{resume.lease, {}, {}, ++set_.resumes_[resume.lease]};
 }
 
 std::optional<OperationReply> LeaseActions::Do(EditKeys& edit) {
@@ -76,7 +76,7 @@ std::optional<OperationReply> LeaseActions::Do(EditKeys& edit) {
 std::optional<OperationReply> LeaseActions::Do(CloseLease& close) {
   if (const auto error = WhyNot(close.lease)) return *error;
   set_.End({close.lease}, Change::kReleased);
-  return Leased{{}, close.lease};
+  return Leased{close.lease};
 }
 
 std::optional<OperationReply> LeaseActions::Do(ContestLease& contest) {
@@ -93,7 +93,7 @@ std::optional<OperationReply> LeaseActions::Do(ContestLease& contest) {
     for (const std::string& name : std::set(holds.begin(), holds.end()))
       set_.refusals_.Add(name, now_.log_time);
   }
-  return Leased{{}, contest.lease};
+  return Leased{contest.lease};
 }
 
 // Two threads may share a lease, and a try of one must not succeed on the other's hold.
@@ -143,7 +143,7 @@ std::optional<OperationReply> LeaseActions::Do(KeepHeld& keep) { return Keep(kee
 
 std::optional<OperationReply> LeaseActions::Do(RetimeHeld& retime) {
   if (now_.levels.machine < kRenewalsLevel) return LockError::kBadOperation;  // [U1]
-  return Keep(retime, retime.as_of);
+  return Keep(retime.keep, retime.as_of);
 }
 
 OperationReply LeaseActions::Keep(const KeepHeld& keep, std::optional<paxos::CommandIndex> as_of) {
@@ -159,8 +159,7 @@ OperationReply LeaseActions::Keep(const KeepHeld& keep, std::optional<paxos::Com
   }
   for (const auto& [lease, names] : kept) Retime(leases_.at(lease), keep, names.size(), as_of);
   const std::chrono::milliseconds own = leases_.at(first).ttl;
-  return Leased{{},
-                first,
+  return Leased{first,
                 own == kEndless ? kEndless : keep.ttl.value_or(own),
                 {},
                 static_cast<std::uint32_t>(keep.names.size())};
@@ -209,7 +208,7 @@ std::optional<OperationReply> LeaseActions::Do(RewriteHeld& rewrite) {
     FreeHeld free{{name}, {rewrite.token}};
     Do(free);
   }
-  return Leased{{}, id};
+  return Leased{id};
 }
 
 std::optional<LeaseActions::Found> LeaseActions::Find(const std::string& name, const Proof& proof) {
@@ -262,7 +261,7 @@ std::optional<OperationReply> LeaseActions::Do(OpaqueAction& opaque) {
       if (now_.levels.machine >= kTakeoversLevel &&
           set_.OnlyTimesACompanion(expire->lease))  // [U1]
         return Leased{};
-      if (set_.IsCounter(expire->lease)) return Leased{{}, expire->lease};
+      if (set_.IsCounter(expire->lease)) return Leased{expire->lease};
       set_.End({expire->lease}, Change::kExpired);
     } else {
       if (!locks_.force() || locks_.NamesHeldBy(expire->lease).empty()) return Leased{};
@@ -278,9 +277,9 @@ std::optional<OperationReply> LeaseActions::Do(OpaqueAction& opaque) {
     if (is_nobody || locks_.WeightOf(id) + set_.WeightOf(id) + values_->CountOf(id) > 0)
       return Leased{};
     locks_.Revoke(id);
-    return Leased{{}, id, {}, {}, 1};
+    return Leased{id, {}, {}, 1};
   }
-  return Leased{{}, {}, {}, {}, 1};
+  return Leased{{}, {}, {}, 1};
 }
 
 std::optional<OperationReply> LeaseActions::Do(ActTogether& together) {

@@ -26,8 +26,6 @@ class LeaseActions {
     LockState::HoldAt hold = nullptr;
   };
 
-  template <class Other>
-  std::optional<OperationReply> Do(const Other&) = delete;
   std::optional<OperationReply> Do(OpenLease& open);
   std::optional<OperationReply> Do(RenewLease& renew);
   std::optional<OperationReply> Do(CloseLease& close);

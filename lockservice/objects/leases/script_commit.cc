@@ -31,9 +31,8 @@ bool IsWellFormed(const CompanionWrite& write) {
 
 OpaqueAction ActionFor(const ScriptCommit& commit) {
   if (commit.new_tokens.empty() && commit.counters.empty())
-    return {{}, kScriptCommitTag + paxos::Encode(commit)};
-  return {{},
-          kWithTokensTag + paxos::Encode(WithTokens{commit, commit.new_tokens, commit.counters})};
+    return {kScriptCommitTag + paxos::Encode(commit)};
+  return {kWithTokensTag + paxos::Encode(WithTokens{commit, commit.new_tokens, commit.counters})};
 }
 
 bool IsScriptCommit(const OpaqueAction& opaque) {

@@ -44,7 +44,7 @@ struct ExpireLease {
 using UpkeepAction = std::variant<RevokeIfIdle, RedisMaster, ExpireLease>;
 
 inline LeaseCall CallFor(const UpkeepAction& action) {
-  return {{}, OpaqueAction{{}, paxos::Encode(action)}};
+  return {{}, OpaqueAction{paxos::Encode(action)}};
 }
 
 inline bool ExpiresALease(const LeaseCall& call) {

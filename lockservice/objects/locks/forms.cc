@@ -43,8 +43,7 @@ OperationReply ReplyToAcquire(TakeOutcome outcome) {
 }
 
 OperationReply ReplyToLease(LeaseId lease, TakeOutcome&& outcome) {
-  if (auto* taken = std::get_if<Taken>(&outcome))
-    return Leased{{}, lease, kEndless, std::move(*taken)};
+  if (auto* taken = std::get_if<Taken>(&outcome)) return Leased{lease, kEndless, std::move(*taken)};
   return ReplyToTake(std::move(outcome));
 }
 

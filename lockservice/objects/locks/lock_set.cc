@@ -104,8 +104,8 @@ LockViews LockSet::Answer(const ListLocks& list) const {
 // At most 8,192 views fit an answer, and their occupancies and origins fit what the frame has to
 // spare. The page ends early where the origins would not.
 LockModes LockSet::Answer(const ListModes& list) const {
-  LockModes modes{
-      ViewsOf(*store_, list, [&](const LockState& lock) { return list.all || lock.IsHeld(); })};
+  LockModes modes{ViewsOf(*store_, ListLocks{list.prefix, list.after, list.limit},
+                          [&](const LockState& lock) { return list.all || lock.IsHeld(); })};
   BoundedList<Origin> origins(modes.origins, 0, kAnswerBytesMax / 2);
   for (const LockView& view : modes.locks) {
     if (!origins.Add(view.holder ? store_->origins().Of(view.holder->session) : Origin{})) break;

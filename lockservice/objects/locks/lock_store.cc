@@ -51,9 +51,7 @@ const LockState& LockStore::Look(const std::string& name) const {
 
 Denied LockStore::Deny(Denial why, const std::string& name) const {
   const LockState& lock = Look(name);
-  Denied denied{{lock.OldestHolder(), lock.queue().size() + contenders_.Of(name).size()},
-                why,
-                name,
+  Denied denied{lock.OldestHolder(), lock.queue().size() + contenders_.Of(name).size(), why, name,
                 lock.limit()};
   if (denied.holder && denied.holder->note.size() > kBusyNoteBytesMax)
     denied.holder->note.resize(kBusyNoteBytesMax);

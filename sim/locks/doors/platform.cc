@@ -33,7 +33,7 @@ const lockservice::LeaseCall* LeaseCallIn(const lockservice::Request& request) {
 }
 
 const lockservice::KeepHeld* KeepIn(const lockservice::LeaseCall& call) {
-  if (const auto* retime = std::get_if<lockservice::RetimeHeld>(&call.action)) return retime;
+  if (const auto* retime = std::get_if<lockservice::RetimeHeld>(&call.action)) return &retime->keep;
   return std::get_if<lockservice::KeepHeld>(&call.action);
 }
 

@@ -22,7 +22,7 @@ lockservice::LeaseCall KeyOperations::Call() {
     return {{door}, lockservice::OpenLease{In16(1) ? lockservice::kEndless : objects_.Ttl()}};
   }
   if (auto move = In16(4) ? MoveOfAHold() : std::nullopt) return *std::move(move);
-  if (random_.Chance(1, 32)) return {lease_.tenant, lockservice::ResumeLease{{lease_.id}}};
+  if (random_.Chance(1, 32)) return {lease_.tenant, lockservice::ResumeLease{lease_.id}};
   lockservice::EditKeys edit{.space = space_, .date = static_cast<std::int64_t>(random_.Below(3))};
   const std::uint64_t dice = random_.Below(16);
   if (dice < 5) Contend(edit.steps);

@@ -178,7 +178,7 @@ lockservice::Query ObjectOperations::Query(SessionId session) {
     case 8:
       return Events();
     case 9:
-      return lockservice::ListModes{{"o", In16(8) ? name : "", limit}, In16(8)};
+      return lockservice::ListModes{"o", In16(8) ? name : "", limit, In16(8)};
     case 10:
       return lockservice::DescribeLease{In16(8) ? name : "", SomeLease().id};
     case 11:
@@ -294,7 +294,7 @@ lockservice::LeaseCall ObjectOperations::Lease() {
   }
   if (dice < 7) return {tenant, lockservice::CloseLease{lease.id}};
   if (lease.tenant.door == lockservice::Door::kRedis && lease.renewed != CommandIndex{} && In16(3))
-    return {tenant, lockservice::ContestLease{{lease.id}}};
+    return {tenant, lockservice::ContestLease{lease.id}};
   if (const auto holds = spec_.HoldsOf(lease.id); !holds.empty() && In16(4)) {
     const LockSpec::Hold& hold = *holds[random_.Below(holds.size())];
     const lockservice::Token token = In16(2) ? TokenOn(hold.claim.name) : hold.holder.token;

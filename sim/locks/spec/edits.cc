@@ -31,7 +31,7 @@ class EditSpec {
   }
 
   lockservice::Edited Run() {
-    lockservice::Edited edited{{}, locks_.last_token(), locks_.index()};
+    lockservice::Edited edited{locks_.last_token(), locks_.index()};
     edited.fault = FaultOfLease(edit_.writer);
     if (edited.fault == EditFault::kNone && locks_.ResumesOf(edit_.writer) != edit_.resumes)
       edited.fault = EditFault::kResumed;
@@ -48,7 +48,7 @@ class EditSpec {
       return edited;
     }
     if (!events_.empty()) Finish();
-    return {{}, events_.empty() ? edited.revision : revision_, edited.version, results};
+    return {events_.empty() ? edited.revision : revision_, edited.version, results};
   }
 
  private:

@@ -125,7 +125,7 @@ HolderSpec::Reply HolderSpec::EnterAnew(Named named, const lockservice::EnterHol
   named_.push_back(named);
   spec_.BeginLease({named.lease, named.tenant, reply ? enter.ttl : kPlaceIsKept, "", {}, true});
   if (!reply) return spec_.Deny(Denial::kBusy, claim.name);
-  return Leased{{}, named.lease, enter.ttl, std::get<lockservice::Taken>(*reply)};
+  return Leased{named.lease, enter.ttl, std::get<lockservice::Taken>(*reply)};
 }
 
 HolderSpec::Reply HolderSpec::EnterAgain(Named& named, const lockservice::EnterHold& enter) {
@@ -168,7 +168,7 @@ HolderSpec::Reply HolderSpec::EnterAgain(Named& named, const lockservice::EnterH
   const LockSpec::Hold& hold = *HoldIn(spec_, named, mode);
   lockservice::Taken taken{{hold.holder.token, hold.holder.count}};
   if (!hold.places.empty()) taken.places[named.lock] = hold.places;
-  return Leased{{}, lease.id, enter.ttl, taken};
+  return Leased{lease.id, enter.ttl, taken};
 }
 
 HolderSpec::Reply HolderSpec::Act(SessionId /*caller*/, const Tenant& tenant,

@@ -58,7 +58,7 @@ bool LockSpec::HasRoomForLeases(const Tenant& tenant,
 std::optional<LockSpec::Reply> LockSpec::Open(LeaseId id, const Call& call, const Tenant& tenant,
                                               const lockservice::OpenLease& open) {
   if (!HasRoomForLeases(tenant, {open.label})) return LockError::kTooManyLocks;
-  std::optional<Reply> reply = open.take ? TakeFor(id, call, *open.take) : Leased{{}, id};
+  std::optional<Reply> reply = open.take ? TakeFor(id, call, *open.take) : Leased{id};
   if (reply && !std::holds_alternative<Leased>(*reply)) return reply;
   const Lease lease{id, tenant, open.ttl, open.label, {}, open.take.has_value()};
   if (reply) {
@@ -104,14 +104,14 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
   if (const auto error = WhyNotFor(tenant, renew.lease)) return *error;
   if (IsRevoked(renew.lease)) return LockError::kNotHeld;
   Lease& lease = leases_.at(renew.lease);
-  return Leased{{}, lease.id, Renew(lease, lease.ttl)};
+  return Leased{lease.id, Renew(lease, lease.ttl)};
 }
 
 std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
                                              const lockservice::CloseLease& close) {
   if (const auto error = WhyNotFor(tenant, close.lease)) return *error;
   EndLeases({close.lease}, LeaseChange::kClosed);
-  return Leased{{}, close.lease};
+  return Leased{close.lease};
 }
 
 std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& tenant,
@@ -141,14 +141,14 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
       tenant.door == lockservice::Door::kEtcd || tenant.door == lockservice::Door::kConsul;
   if (has_keys && now_.levels.machine >= 8)  // U1
     MarkNames(HoldsOf(contest.lease), limits_, excused_keys_);
-  return Leased{{}, contest.lease};
+  return Leased{contest.lease};
 }
 
 std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
                                              const lockservice::ResumeLease& resume) {
   if (const auto error = WhyNotFor(tenant, resume.lease)) return *error;
   if (IsRevoked(resume.lease)) return LockError::kNotHeld;
-  return Leased{{}, resume.lease, {}, {}, ++resumes_[resume.lease]};
+  return Leased{resume.lease, {}, {}, ++resumes_[resume.lease]};
 }
 
 std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& tenant,
@@ -172,7 +172,7 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& ten
         return done;
     }
     if (counters_.contains(expire->lease) && leases_.contains(expire->lease))
-      return Leased{{}, expire->lease};
+      return Leased{expire->lease};
     done.count = leases_.contains(expire->lease) ? 1 : 0;
     if (done.count == 1) EndLeases({expire->lease}, LeaseChange::kBroken);
     if (done.count == 1 || forcing_ == nullptr || HoldsOf(expire->lease).empty()) return done;
@@ -207,7 +207,7 @@ std::optional<LockSpec::Reply> LockSpec::TakeFor(LeaseId lease, const Call& call
   std::optional<Reply> reply = Ask(wait);
   if (!reply) return reply;
   if (const auto* taken = std::get_if<lockservice::Taken>(&*reply))
-    return Leased{{}, lease, kEndless, *taken};
+    return Leased{lease, kEndless, *taken};
   const auto* denied = std::get_if<lockservice::Denied>(&*reply);
   if (denied != nullptr && denied->why == Denial::kBusy && wait.take.queueing != take.queueing)
     return LockError::kTooManyWaiters;
@@ -221,11 +221,11 @@ LockSpec::Reply LockSpec::AfterWaitOf(LeaseId id, const Reply& reply) {
     if (lease.is_for_one_grant) EndLeases({id}, LeaseChange::kRefused);
     return reply;
   }
-  if (!lease.is_for_one_grant) return Leased{{}, id, kEndless, *taken};
+  if (!lease.is_for_one_grant) return Leased{id, kEndless, *taken};
   const milliseconds ttl = std::min(lease.ttl, lockservice::kTtlAfterWaitMax);
   NoteRenewal(lease);
   if (ttl != kEndless) SetDeadline(lease, now_.log_time + Longer(ttl), LeaseChange::kServed, ttl);
-  return Leased{{}, id, ttl, *taken};
+  return Leased{id, ttl, *taken};
 }
 
 std::optional<lockservice::LockError> LockSpec::WhyNotFor(const Tenant& tenant, LeaseId id) const {
@@ -261,7 +261,7 @@ const LockSpec::Hold* LockSpec::Proved(const Tenant& tenant, const std::string& 
 std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& tenant,
                                              const lockservice::RetimeHeld& retime) {
   if (!KnowsRenewals()) return LockError::kBadOperation;
-  return Act(call, tenant, retime, retime.as_of);
+  return Act(call, tenant, retime.keep, retime.as_of);
 }
 
 std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
@@ -276,7 +276,7 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
       return LockError::kNotHeld;
     kept[hold->holder.session].insert(name);
   }
-  Leased leased{{}, Proved(tenant, keep.names.front(), keep.proof)->holder.session};
+  Leased leased{Proved(tenant, keep.names.front(), keep.proof)->holder.session};
   leased.count = static_cast<std::uint32_t>(keep.names.size());
   for (const auto& [id, holds] : kept) {
     const milliseconds begun = Keep(leases_.at(id), keep, holds.size(), as_of);
@@ -379,7 +379,7 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& ten
   keys_.Write(note, id);
   if (rewrite.sequel == lockservice::Sequel::kHoldIsReleased)
     Act(call, tenant, lockservice::FreeHeld{{name}, {rewrite.token}});
-  return Leased{{}, id};
+  return Leased{id};
 }
 
 // ---- by its keys ----------------------------------------------------------------------------

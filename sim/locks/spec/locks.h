@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "lockservice/objects/one_of.h"
 #include "lockservice/objects/operation.h"
 #include "lockservice/objects/options.h"
 #include "paxos/state_machine.h"
@@ -268,8 +269,6 @@ class LockSpec {
   using Tenant = lockservice::Tenant;
   using Ttl = std::chrono::milliseconds;
   std::optional<Reply> Do(const Call& call, const lockservice::LeaseCall& asked);
-  template <class Other>
-  std::optional<Reply> Act(const Call&, const Tenant&, const Other&) = delete;
   std::optional<Reply> Act(const Call& call, const Tenant& tenant,
                            const lockservice::OpenLease& open);
   std::optional<Reply> Act(const Call& call, const Tenant& tenant,

@@ -131,7 +131,7 @@ std::uint32_t LockSpec::LimitOf(const std::string& name) const {
 }
 
 lockservice::Denied LockSpec::Deny(Denial why, const std::string& name) const {
-  lockservice::Denied denied{{OldestOn(name), CountWaiters(name)}, why, name, LimitOf(name)};
+  lockservice::Denied denied{OldestOn(name), CountWaiters(name), why, name, LimitOf(name)};
   if (denied.holder) denied.holder->note = denied.holder->note.substr(0, 1024);
   return denied;
 }

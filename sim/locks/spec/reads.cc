@@ -49,9 +49,6 @@ struct Answers {
     return names;
   }
 
-  template <class Other>
-  lockservice::QueryReply operator()(const Other&) const = delete;
-
   // No simulated client asks this.
   lockservice::QueryReply operator()(const lockservice::detail::OpaqueQuery& /*query*/) const {
     return lockservice::ValueView{};
@@ -85,7 +82,8 @@ struct Answers {
     std::set<std::string> all;
     for (const LockSpec::Hold& hold : locks.holds()) all.insert(hold.claim.name);
     for (const LockSpec::Wait& wait : locks.waits()) all.insert(wait.claim().name);
-    lockservice::LockModes modes{List(list, list.all ? all : HeldNames())};
+    lockservice::LockModes modes{
+        List({list.prefix, list.after, list.limit}, list.all ? all : HeldNames())};
     for (const LockView& view : modes.locks) {
       std::vector<lockservice::Claim> granted{{view.name, Mode::kIntentShared}};
       std::set<std::uint32_t> places;

@@ -102,7 +102,7 @@ LockSpec::Reply LockSpec::Do(const Call& call, const lockservice::Transact& tran
     }
   }
 
-  lockservice::Committed committed{{}, now_.index};
+  lockservice::Committed committed{now_.index};
   for (const lockservice::ValueWrite& write : transact.writes) {
     const std::pair place{KeySpace::kFlat, NameOf(write)};
     if (std::holds_alternative<lockservice::AddToValue>(write))

@@ -141,7 +141,7 @@ TEST_F(AccessTest, ARefusalHasNoControlCharacters) {
 TEST_F(AccessTest, ACycleHidesTheNamesOfOthers) {
   const std::vector<CycleLink> cycle{{{}, {}, "a/x"}, {{}, {}, "b/secret"}};
   const std::vector<CycleLink> shown{{{}, {}, "a/x"}, {{}, {}, "(hidden)"}};
-  OperationReply denied = Denied{{}, Denial::kDeadlock, "a/x", 0, {}, cycle};
+  OperationReply denied = Denied{{}, 0, Denial::kDeadlock, "a/x", 0, {}, cycle};
   QueryReply detail = LockDetail{.cycle = cycle};
   access.Conceal(As("admin"), denied);
   EXPECT_EQ(std::get<Denied>(denied).cycle, cycle);
@@ -152,9 +152,9 @@ TEST_F(AccessTest, ACycleHidesTheNamesOfOthers) {
 }
 
 TEST_F(AccessTest, ADenialHidesALockThatTheCallerMayNotRead) {
-  OperationReply reply = Denied{{Holder{.note = "secret"}, 3}, Denial::kHeldOtherwise, "b/x"};
+  OperationReply reply = Denied{Holder{.note = "secret"}, 3, Denial::kHeldOtherwise, "b/x"};
   access.Conceal(As("taker"), reply);
-  EXPECT_EQ(reply, OperationReply(Denied{{}, Denial::kHeldOtherwise, "(hidden)"}));
+  EXPECT_EQ(reply, OperationReply(Denied{{}, 0, Denial::kHeldOtherwise, "(hidden)"}));
 }
 
 TEST_F(AccessTest, ASessionShowsOnlyTheLocksThatTheCallerMayRead) {

@@ -166,7 +166,7 @@ TEST_F(NativeCallerTest, EachBreakIsLoggedEvenIfTheirRequestsHaveOneId) {
 
 TEST_F(NativeCallerTest, HidesNamesAlsoInTheReplyThatACancelBrings) {
   const auto cancelled = [](const std::string& name) {
-    const OperationReply denied = Denied{{}, Denial::kDeadlock, "a/x", 0, {}, {{{}, {}, name}}};
+    const OperationReply denied = Denied{{}, 0, Denial::kDeadlock, "a/x", 0, {}, {{{}, {}, name}}};
     return paxos::EncodeResult(
         paxos::CallCancelled{paxos::EncodeResult(paxos::CallAnswered{paxos::Encode(denied)})});
   };
@@ -181,7 +181,7 @@ TEST_F(NativeCallerTest, DoesNotFollowAChainOfCancelsToTheNamesAtItsEnd) {
   const auto cancelled = [](const std::string& target) {
     return paxos::EncodeResult(paxos::CallCancelled{target});
   };
-  const OperationReply denied = Denied{{}, Denial::kBusy, "b/x"};
+  const OperationReply denied = Denied{{}, 0, Denial::kBusy, "b/x"};
   std::string chain = paxos::EncodeResult(paxos::CallAnswered{paxos::Encode(denied)});
   for (int depth = 0; depth < 100; ++depth) chain = cancelled(chain);
   OpenAs("taker");

@@ -9,17 +9,17 @@ using paxos::SessionId;
 
 TEST(DenialTest, NamesTheHolderTheLimitAndTheVersion) {
   const Busy busy{Holder{.session = SessionId(4), .token = Token(7), .note = "backup"}, 2};
-  EXPECT_EQ(Explain({busy, Denial::kBusy, "a"}),
+  EXPECT_EQ(Explain({busy.holder, busy.waiting, Denial::kBusy, "a"}),
             "a: held by session 4 with token 7 (backup); 2 waiting");
-  EXPECT_EQ(Explain({busy, Denial::kLimitDiffers, "a", 5}),
+  EXPECT_EQ(Explain({busy.holder, busy.waiting, Denial::kLimitDiffers, "a", 5}),
             "a: its holders and waiters use a limit of 5; ask with the same limit");
-  EXPECT_EQ(Explain({{}, Denial::kVersionDiffers, "a", 0, Version(9)}),
+  EXPECT_EQ(Explain({{}, 0, Denial::kVersionDiffers, "a", 0, Version(9)}),
             "a: the value has version 9; read it again");
-  EXPECT_EQ(Explain({{}, Denial::kVersionDiffers, "a"}), "a: there is no such value");
+  EXPECT_EQ(Explain({{}, 0, Denial::kVersionDiffers, "a"}), "a: there is no such value");
 }
 
 TEST(DenialTest, S21_NamesTheWholeCycle) {
-  Denied denied{{}, Denial::kDeadlock, "a"};
+  Denied denied{{}, 0, Denial::kDeadlock, "a"};
   denied.cycle = {{SessionId(4), OwnerId(2), "a"}, {SessionId(5), OwnerId(3), "b"}};
   EXPECT_EQ(Explain(denied),
             "a: deadlock: session 4 (owner 2) waits for a behind session 5 (owner 3), which waits "
@@ -33,13 +33,14 @@ TEST(DenialTest, ARefusalAtABoundGivesItInFigures) {
             std::string::npos);
   EXPECT_EQ(FailureOf(LockError::kTooManyReentries).message(),
             "too many re-entries (at most 65535)");
-  EXPECT_NE(Explain({{}, Denial::kFull}).find("1000000 values with 256 MiB"), std::string::npos);
+  EXPECT_NE(Explain({{}, 0, Denial::kFull}).find("1000000 values with 256 MiB"), std::string::npos);
 }
 
 TEST(DenialTest, TheCodeSaysWhetherToTryAgain) {
-  EXPECT_EQ(FailureOf(Denied{{}, Denial::kDeadlock}).code(), paxos::ErrorCode::kConflict);
-  EXPECT_EQ(FailureOf(Denied{{}, Denial::kFull}).code(), paxos::ErrorCode::kOverloaded);
-  EXPECT_EQ(FailureOf(Denied{{}, Denial::kNotANumber}).code(), paxos::ErrorCode::kInvalidArgument);
+  EXPECT_EQ(FailureOf(Denied{{}, 0, Denial::kDeadlock}).code(), paxos::ErrorCode::kConflict);
+  EXPECT_EQ(FailureOf(Denied{{}, 0, Denial::kFull}).code(), paxos::ErrorCode::kOverloaded);
+  EXPECT_EQ(FailureOf(Denied{{}, 0, Denial::kNotANumber}).code(),
+            paxos::ErrorCode::kInvalidArgument);
 }
 
 TEST(DenialTest, X1_OnlyACallThatTheLogHasSettledIsWithoutEffect) {
@@ -58,8 +59,8 @@ TEST(DenialTest, ARetryHelpsOnlyWithWhatCanPass) {
   EXPECT_TRUE(FailureOf(CallError{CallFailure::kUnreachable}).RetryCanHelp());
   EXPECT_FALSE(FailureOf(CallError{CallFailure::kSessionLost}).RetryCanHelp());
   EXPECT_FALSE(FailureOf(CallError{CallFailure::kCancelled}).RetryCanHelp());
-  EXPECT_FALSE(FailureOf(Denied{{}, Denial::kVersionDiffers}).RetryCanHelp());
-  EXPECT_FALSE(FailureOf(Denied{{}, Denial::kDeadlock}).RetryCanHelp());
+  EXPECT_FALSE(FailureOf(Denied{{}, 0, Denial::kVersionDiffers}).RetryCanHelp());
+  EXPECT_FALSE(FailureOf(Denied{{}, 0, Denial::kDeadlock}).RetryCanHelp());
 }
 
 TEST(DenialTest, AForbiddenSessionLeavesOpenWhatBecameOfItsCalls) {

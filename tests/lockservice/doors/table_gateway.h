@@ -209,7 +209,7 @@ class TableGateway final : public Gateway, public Overview {
       Cancel(id);
       const std::string name = TakeOf(std::get<LeaseCall>(asked.operation))->claims.front().name;
       const auto view = std::get<LockView>(table.Answer(GetLock{name}));
-      Answer(asked, Denied{{view.holder, view.waiting}, Denial::kBusy, name});
+      Answer(asked, Denied{view.holder, view.waiting, Denial::kBusy, name});
     }
   }
 

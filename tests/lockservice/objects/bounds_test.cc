@@ -27,7 +27,7 @@ TEST_F(BoundsTest, WhatOutlivesItsSessionLeavesRoomForOtherLocks) {
 TEST_F(BoundsTest, LocksThatAMinHoldKeepsCanBeListed) {
   LeaveMinHolds(2);
   EXPECT_TRUE(log.Ask<LockModes>(ListModes{}).locks.empty());
-  EXPECT_EQ(log.Ask<LockModes>(ListModes{{}, true}).locks.size(), 2U);
+  EXPECT_EQ(log.Ask<LockModes>(ListModes{.all = true}).locks.size(), 2U);
   EXPECT_GT(log.locks().SearchCostOf(ListLocks{}), 0U);
 }
 

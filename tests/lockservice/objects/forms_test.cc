@@ -23,12 +23,12 @@ TEST(FormsTest, S31_EachFormHearsOfAGrantInItsOwnReply) {
   const Taken taken{{Token{5}, 2}};
   EXPECT_EQ(detail::ReplyToTake(taken), OperationReply(taken));
   EXPECT_EQ(detail::ReplyToAcquire(taken), OperationReply(Granted{Token{5}, 2}));
-  EXPECT_EQ(detail::ReplyToLease(kAnn, taken), OperationReply(Leased{{}, kAnn, kEndless, taken}));
+  EXPECT_EQ(detail::ReplyToLease(kAnn, taken), OperationReply(Leased{kAnn, kEndless, taken}));
 }
 
 TEST(FormsTest, S31_OnlyAnAcquireHearsOfADenialAsBusy) {
   const Busy busy{Holder{.session = kBob, .note = "why"}, 3};
-  const Denied denied{busy, Denial::kBusy, "x"};
+  const Denied denied{busy.holder, busy.waiting, Denial::kBusy, "x"};
   EXPECT_EQ(detail::ReplyToTake(denied), OperationReply(denied));
   EXPECT_EQ(detail::ReplyToAcquire(denied), OperationReply(busy));
   EXPECT_EQ(detail::ReplyToLease(kAnn, denied), OperationReply(denied));

@@ -115,7 +115,7 @@ TEST_F(KeysTest, S33_LockProtectsTheFlatKeyOfItsName) {
 
 TEST_F(KeysTest, S33_ResumeShutsOutTheWritesOfTheOldConnection) {
   const LeaseId lease = Open(1s);
-  Act(ResumeLease{{lease}});
+  Act(ResumeLease{lease});
   ASSERT_EQ(leased().count, 1U);
   Act(EditKeys{.steps = {Put("old", "")}, .writer = lease, .resumes = 0});
   EXPECT_EQ(edited().fault, kResumed);
@@ -265,7 +265,7 @@ TEST_F(UpgradedKeysTest, U1_WhatCameWithTheLevelIsABadOperationBelowIt) {
   const OperationReply bad = LockError::kBadOperation;
   Act(EditKeys{});
   EXPECT_EQ(reply, bad);
-  Act(ResumeLease{{Open(1s)}});
+  Act(ResumeLease{Open(1s)});
   EXPECT_EQ(reply, bad);
   Do(a, Traced{{"somewhere"}, LeaseCall{{Door::kZooKeeper}, OpenLease{1s}}});
   EXPECT_EQ(reply, bad);

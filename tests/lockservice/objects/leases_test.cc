@@ -12,7 +12,7 @@ class LeasesTest : public LeasesFixture {};
 
 TEST_F(LeasesTest, S32_ALeaseHoldsUnderTheIndexOfItsCommand) {
   const LeaseId lease = Open(1s, Trying({X("x")}));
-  EXPECT_TRUE(leased() == (Leased{{}, lease, 1s, Taken{{Token(1), 1}}}));
+  EXPECT_TRUE(leased() == (Leased{lease, 1s, Taken{{Token(1), 1}}}));
   EXPECT_EQ(log.HolderOf("x"), lease);
   EXPECT_EQ(log.Ask<EventPage>(ReadEvents{"x"}).events.at(0).session, lease);
 }
@@ -248,7 +248,7 @@ TEST_F(LeasesTest, S32_AKeepRenewsAllOfItsLeasesOrNone) {
   EXPECT_EQ(Act(KeepHeld{{"x", "z"}}), "not held");
   EXPECT_EQ(Left(first), 510);
   Act(KeepHeld{{"y", "x"}});
-  EXPECT_TRUE(leased() == (Leased{{}, second, 2s, {}, 2}));
+  EXPECT_TRUE(leased() == (Leased{second, 2s, {}, 2}));
   EXPECT_EQ(Left(first) + Left(second), 1010 + 2020);
 }
 
@@ -303,7 +303,7 @@ TEST_F(LeasesTest, S32_AKeepAddsToWhatIsLeftUpToTheLongestTtl) {
 TEST_F(LeasesTest, S32_AFreeCountsTheNamesThatFit) {
   Open(1s, Trying({X("x"), X("y")}));
   Act(FreeHeld{{"z", "x", "x", "y"}, {.note = "note"}});
-  EXPECT_TRUE(leased() == (Leased{{}, {}, kEndless, {}, 2}));
+  EXPECT_TRUE(leased() == (Leased{{}, kEndless, {}, 2}));
 }
 
 TEST_F(LeasesTest, S32_ATokenFreesTheWholeGrant) {

@@ -72,9 +72,9 @@ TEST_F(RenewalsTest, S32_ARetimeRemovesTheTtlUnlessTheLeaseWasRenewedSince) {
 }
 
 TEST_F(RenewalsTest, S32_AContestedLeaseLeavesNoMarkUnlessItIsRenewedAfterwards) {
-  Act(ContestLease{{Open(1s, Trying({X("x")}))}});
+  Act(ContestLease{Open(1s, Trying({X("x")}))});
   const LeaseId renewed = Open(1s, Trying({X("y")}));
-  Act(ContestLease{{renewed}});
+  Act(ContestLease{renewed});
   SaveAndRestore();
   Act(RenewLease{renewed});
   TickAfter(2s);
@@ -115,7 +115,7 @@ TEST_F(RenewalsTest, U1_BelowTheLevelNothingOfItIsDoneOrSaved) {
   log.RaiseLevel(kLeasesLevel);
   LetExpire("y");
   EXPECT_FALSE(IsNextGrantUndisputed("x"));
-  Act(ContestLease{{Open(30s, Trying({X("x")}))}});
+  Act(ContestLease{Open(30s, Trying({X("x")}))});
   EXPECT_TRUE(reply == OperationReply(LockError::kBadOperation));
   Act(RetimeHeld{{{"x"}, {}, 1s}, log.index()});
   EXPECT_TRUE(reply == OperationReply(LockError::kBadOperation));

@@ -44,7 +44,7 @@ TEST_F(BackupsTest, ASecondBackupWaitsWhileTheFirstIsRead) {
 }
 
 TEST_F(BackupsTest, U1_ABackupSaysNothingOfTheMembers) {
-  Ask(kAnn, ChangeMembersRequest{{}, paxos::UpdateMember{.node = paxos::NodeId(1), .priority = 1}});
+  Ask(kAnn, ChangeMembersRequest{paxos::UpdateMember{.node = paxos::NodeId(1), .priority = 1}});
   Pass(seconds{1});
   const paxos::SnapshotInfo offered = AskFor(kAnn, {}).at(0).second.snapshot;
   ASSERT_FALSE(server->node().replica().compaction().newest().members.configurations.empty());

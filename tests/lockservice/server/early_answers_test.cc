@@ -89,7 +89,7 @@ TEST_F(EarlyAnswersTest, WhatAConnectionMayReadInATurnDoesNotBeginAnew) {
     Send(from, CallRequest{session_, ++seq_, 1, Touch{}});
   server->Drain(now);
   for (; !posted.empty(); posted.pop_front()) posted.front()();
-  const StaleReadRequest list{{ListLocks{"", "", 0}}};
+  const StaleReadRequest list{ListLocks{"", "", 0}};
   for (int i = 0; i < 5; ++i) Send(kBob, list);
   int sendings = 0;
   server->Drain(now, [&](std::span<OutgoingResponse> /*early*/) { ++sendings; });

@@ -11,7 +11,7 @@ namespace {
 using paxos::ChangeState;
 using paxos::NodeId;
 
-const ChangeMembersRequest kAddN4{{}, paxos::AddMember{{NodeId(4), "n4", "host4:1", "host4:2"}}};
+const ChangeMembersRequest kAddN4{paxos::AddMember{{NodeId(4), "n4", "host4:1", "host4:2"}}};
 
 class ServerMembersTest : public ServerFixture {
  protected:
@@ -66,7 +66,7 @@ TEST_F(ServerMembersTest, M2_ClientsDoNotLookForTheLeaderAtAReadReplica) {
   LeadRaised();
   auto add = std::get<paxos::AddMember>(kAddN4.change);
   add.member.role = paxos::MemberRole::kReadReplica;
-  AnswerTo(ChangeMembersRequest{{}, add});
+  AnswerTo(ChangeMembersRequest{add});
   Pass(seconds{1});
   server->OnRequest(now, kAnn, {kStandingRequest, MembersRequest{}});
   EXPECT_EQ(ResponseTo<MembersResult>(Ask(kAnn, MembersRequest{})).members.members.size(), 2U);
@@ -78,22 +78,22 @@ TEST_F(ServerMembersTest, BadNamesAndAddressesStayOutOfTheLog) {
   for (const paxos::MemberChange& change : std::vector<paxos::MemberChange>{
            paxos::AddMember{{NodeId(4), "n 4", "h:1", "h:2"}}, paxos::UpdateMember{NodeId(1), "h"},
            paxos::UpdateMember{NodeId(1), "host1:7201"}})
-    EXPECT_NE(ResponseTo<Refused>(Ask(kAnn, ChangeMembersRequest{{}, change})).why, "");
+    EXPECT_NE(ResponseTo<Refused>(Ask(kAnn, ChangeMembersRequest{change})).why, "");
   Pass(seconds{1});
   EXPECT_EQ(server->DescribeMembers(now).members.version, 0U);
 }
 
 TEST_F(ServerMembersTest, TheStatusHasTheAddressThatTheLeaderHasMovedTo) {
   LeadRaised();
-  AnswerTo(ChangeMembersRequest{{}, paxos::UpdateMember{NodeId(1), {}, "host9:7201"}});
+  AnswerTo(ChangeMembersRequest{paxos::UpdateMember{NodeId(1), {}, "host9:7201"}});
   Pass(seconds{1});
   EXPECT_EQ(server->DescribeNode().leader_address, "host9:7201");
 }
 
 TEST_F(ServerMembersTest, AHandoverToAnyoneIsDoneAtTheSuccessor) {
   LeadRaised();
-  EXPECT_EQ(AnswerTo(HandOverRequest{{}, {}, NodeId(2)}).state, ChangeState::kDone);
-  EXPECT_EQ(AnswerTo(HandOverRequest{{}, {}, NodeId(1)}).text, "there is no other voter");
+  EXPECT_EQ(AnswerTo(HandOverRequest{{}, NodeId(2)}).state, ChangeState::kDone);
+  EXPECT_EQ(AnswerTo(HandOverRequest{{}, NodeId(1)}).text, "there is no other voter");
 }
 
 TEST_F(ServerMembersTest, AChangeIsAuditedOnceAndBeforeItsAnswerIsSent) {
@@ -110,7 +110,7 @@ TEST_F(ServerMembersTest, AChangeIsAuditedOnceAndBeforeItsAnswerIsSent) {
 
 TEST_F(ServerMembersTest, ARefusedChangeIsAuditedWithItsReason) {
   LeadRaised();
-  SendBy(admin, ChangeMembersRequest{{}, paxos::RemoveMember{NodeId(1)}});
+  SendBy(admin, ChangeMembersRequest{paxos::RemoveMember{NodeId(1)}});
   EXPECT_EQ(users.lines.at(0).at("outcome"), "failed");
   EXPECT_EQ(users.lines.at(0).at("why"), "n1 (node 1) is the last voter");
 }

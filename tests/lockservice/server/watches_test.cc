@@ -52,7 +52,7 @@ TEST_F(ServerObjectsTest, S13_AWatchEndsWithItsConnection) {
 
 TEST_F(ServerObjectsTest, S23_AStaleReadIsAsOldAsTheQuestionOfTheLastConfirmedOne) {
   const auto stale = [&] {
-    return ResponseTo<StaleResult>(Ask(kBob, StaleReadRequest{{GetTotals{}}}));
+    return ResponseTo<StaleResult>(Ask(kBob, StaleReadRequest{GetTotals{}}));
   };
   EXPECT_FALSE(stale().age.has_value());
   Send(kBob, ReadRequest{GetTotals{}});
@@ -63,20 +63,20 @@ TEST_F(ServerObjectsTest, S23_AStaleReadIsAsOldAsTheQuestionOfTheLastConfirmedOn
 
 TEST_F(ServerObjectsTest, S23_ALocalReadIsLinearizableIfTheStateMayBeTooOld) {
   const auto age_within = [&](paxos::Duration max_age) {
-    return ResponseTo<StaleResult>(Ask(kBob, LocalReadRequest{{{GetTotals{}}}, max_age})).age;
+    return ResponseTo<StaleResult>(Ask(kBob, LocalReadRequest{GetTotals{}, max_age})).age;
   };
   EXPECT_TRUE(age_within(seconds{2}) == seconds{0});
   Pass(milliseconds{990});
   EXPECT_TRUE(age_within(seconds{2}) == milliseconds{1001});
   EXPECT_TRUE(age_within(milliseconds{500}) == seconds{0});
-  ResponseTo<Refused>(Ask(kBob, LocalReadRequest{{{GetLock{""}}}, seconds{2}}));
+  ResponseTo<Refused>(Ask(kBob, LocalReadRequest{GetLock{""}, seconds{2}}));
 }
 
 TEST_F(ServerObjectsTest, S23_OnlyALeaderSaysHowLongALeaseHasLeftWithinAnAge) {
   Send(kBob, ReadRequest{GetTotals{}});
   Pass(milliseconds{10});
   server->node().Resign(now);
-  ResponseTo<NotLeader>(Ask(kBob, LocalReadRequest{{{DescribeLease{}}}, seconds{2}}));
+  ResponseTo<NotLeader>(Ask(kBob, LocalReadRequest{DescribeLease{}, seconds{2}}));
 }
 
 TEST_F(ServerObjectsTest, S12_TheLeaderTicksForATimerWithoutAnySession) {

@@ -103,8 +103,8 @@ class LockSearch {
         wanted_(std::move(wanted)),
         readable_(exchange.context().gateway.RightsOf(exchange.caller()).read),
         prefixes_(PrefixesOf(wanted_, readable_)),
-        slice_{{prefixes_.back(), wanted_.after, kLocksOfASlice}, true},
-        reading_(exchange, ListModes{{prefixes_.back(), wanted_.after, 1}, true}) {}
+        slice_{prefixes_.back(), wanted_.after, kLocksOfASlice, true},
+        reading_(exchange, ListModes{prefixes_.back(), wanted_.after, 1, true}) {}
 
   void Begin(Freshness freshness) {
     reading_.Begin(freshness, [this] { exchange_.Yield(Work::kLong, [this] { ReadSlice(); }); });
@@ -148,7 +148,7 @@ class LockSearch {
   }
 
   [[nodiscard]] LockModes FirstThatBeginsWith(const std::string& prefix) const {
-    return Glance<LockModes>(ListModes{{prefix, "", 1}, true}).value_or(LockModes{});
+    return Glance<LockModes>(ListModes{prefix, "", 1, true}).value_or(LockModes{});
   }
 
   // A tree lock on "db/t" also holds "db", with an intention (S28).

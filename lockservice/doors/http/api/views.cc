@@ -209,7 +209,7 @@ ReadEvents SelectedEvents(Parameters& given) {
 }
 
 Query ProbeFor(const ReadEvents& events) {
-  if (events.is_prefix) return ListModes{{events.name, "", 1}, true};
+  if (events.is_prefix) return ListModes{events.name, "", 1, true};
   return DescribeLease{events.name};
 }
 

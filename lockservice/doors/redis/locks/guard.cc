@@ -117,7 +117,7 @@ std::vector<LeaseAction> ReportDisputes(Client& client, const Rehearsal& rehears
     // [U1] A lease from below kRenewalsLevel is not contested until it is renewed.
     if (may_be_holder && IsOfTenant(lock, client.steps.caller()) &&
         lock.lease->renewed != paxos::CommandIndex{})
-      contests.emplace_back(ContestLease{{lock.lease->id}});
+      contests.emplace_back(ContestLease{lock.lease->id});
   }
   return contests;
 }

@@ -37,7 +37,7 @@ void ReadPage(Client& client, const Selection& selection, const std::string& aft
   if (selection.pattern.size() > kPatternBytesMax)
     return client.Refuse(Wrong("a pattern has at most 1024 bytes"));
   if (!client.IsAdmitted()) return;
-  client.steps.ReadOrFail(ListModes{{selection.prefix(), after}, true},
+  client.steps.ReadOrFail(ListModes{.prefix = selection.prefix(), .after = after, .all = true},
                           [selection, then = std::move(then)](const ReadResult& read) {
                             const auto& page = std::get<LockModes>(read.reply);
                             Names names;

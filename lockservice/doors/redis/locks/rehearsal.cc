@@ -84,7 +84,8 @@ LockOutcome Rehearsal::Decide(const LockRequest& request) {
     if (const auto* open = std::get_if<OpenLease>(&*call)) Apply(*open);
     if (const auto* free = std::get_if<FreeHeld>(&*call)) outcome.freed += Apply(*free);
     if (const auto* keep = std::get_if<KeepHeld>(&*call)) outcome.is_done &= Apply(*keep);
-    if (const auto* retime = std::get_if<RetimeHeld>(&*call)) outcome.is_done &= Apply(*retime);
+    if (const auto* retime = std::get_if<RetimeHeld>(&*call))
+      outcome.is_done &= Apply(retime->keep);
   }
   if (request.frees()) outcome.is_done = outcome.freed == request.names.size();
   return outcome;

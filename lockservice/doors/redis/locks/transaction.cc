@@ -46,7 +46,7 @@ std::set<std::string> NamesWrittenBy(const ScriptCommit& commit) {
     if (const auto* free = std::get_if<FreeHeld>(&step))
       names.insert(free->names.begin(), free->names.end());
     if (const auto* retime = std::get_if<RetimeHeld>(&step))
-      names.insert(retime->names.begin(), retime->names.end());
+      names.insert(retime->keep.names.begin(), retime->keep.names.end());
     if (const auto* open = std::get_if<OpenLease>(&step); open != nullptr && open->take) {
       for (const Claim& claim : open->take->claims) names.insert(claim.name);
     }

@@ -65,7 +65,7 @@ void LeaveAfterARead(Client& client, LeaveHold leave, const Then<std::optional<b
 }  // namespace
 
 std::optional<Occupied> PeekAtLock(Client& client, const std::string& name) {
-  const auto page = client.steps.Peek<LockModes>(ListModes{{name, "", 1}, true});
+  const auto page = client.steps.Peek<LockModes>(ListModes{name, "", 1, true});
   if (!page) return std::nullopt;
   if (page->locks.empty() || page->locks.front().name != name) return Occupied{};
   return Occupied{page->occupancies.front(), page->locks.front().waiting, false};

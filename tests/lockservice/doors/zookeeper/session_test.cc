@@ -66,7 +66,7 @@ TEST_F(ZooKeeperSessionTest, AResumeNeedsThePassword) {
 
 TEST_F(ZooKeeperSessionTest, S35_AResumeShutsOutTheWritesOfTheFormerConnection) {
   const LeaseId lease{static_cast<std::uint64_t>(one.greeting.session)};
-  rig.gateway.Native(LeaseCall{{Door::kZooKeeper}, ResumeLease{{lease}}});  // at another server
+  rig.gateway.Native(LeaseCall{{Door::kZooKeeper}, ResumeLease{lease}});  // at another server
   EXPECT_EQ(one.Ask(Create("/late")).xid, 0);
   EXPECT_TRUE(one.stream.is_closed);
   EXPECT_EQ(rig.Connect(one.greeting).Ask(Create("/late")).code, Code::kOk);
