@@ -3,7 +3,7 @@
 //
 // This class decodes commands and hands them to its parts: locks/lock_set.h, leases/lease_set.h,
 // value_store.h, keys/ and event_log.h. Transactions span the parts, and are in
-// lock_table_transact.cc.
+// lock_table_transact.cc. Snapshots are in layouts.cc.
 #pragma once
 
 #include <cstddef>

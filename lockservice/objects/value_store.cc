@@ -8,20 +8,6 @@
 namespace lockservice {
 namespace {
 
-// The layouts below kKeysLevel have two maps by name, of these.
-struct SavedValue {
-  std::string bytes{};
-  Version version{};
-  paxos::SessionId session{};
-  friend PAXOS_SERIALIZE(SavedValue, bytes, version, session);
-};
-// The hold whose note a value is.
-struct SavedAuthor {
-  OwnerId owner{};
-  Token token{};
-  friend PAXOS_SERIALIZE(SavedAuthor, owner, token);
-};
-
 ValueView ViewOf(const KeyRecord& key) { return {key.name, key.bytes, key.version, key.lease}; }
 
 }  // namespace
@@ -147,53 +133,6 @@ ValueViews ValueStore::Answer(const ListValues& list) const {
     return !views.more;
   });
   return views;
-}
-
-// ---- older snapshots ------------------------------------------------------------------------
-
-void ValueStore::Save(paxos::BinaryWriter& writer) const {
-  writer.Write(size());
-  for (const auto& [place, key] : keys_.records()) {
-    writer.Write(key->name);
-    writer.Write(SavedValue{key->bytes, key->version, key->lease});
-  }
-}
-
-void ValueStore::Load(paxos::BinaryReader& reader) {
-  std::map<std::string, SavedValue> values;
-  reader.Read(values);
-  while (!values.empty()) {
-    auto value = values.extract(values.begin());
-    keys_.Copy({.name = std::move(value.key()),
-                .bytes = std::move(value.mapped().bytes),
-                .lease = value.mapped().session,
-                .writes = 1,
-                .first_version = value.mapped().version,
-                .version = value.mapped().version});
-  }
-}
-
-void ValueStore::SaveAuthors(paxos::BinaryWriter& writer) const {
-  writer.Write(keys_.left_behind().keys);
-  for (const auto& [place, key] : keys_.records()) {
-    if (key->kind != KeyKind::kSavedNote) continue;
-    writer.Write(key->name);
-    writer.Write(SavedAuthor{OwnerId{key->flags}, key->token});
-  }
-}
-
-const char* ValueStore::LoadAuthors(paxos::BinaryReader& reader) {
-  std::map<std::string, SavedAuthor> authors;
-  reader.Read(authors);
-  for (const auto& [name, author] : authors) {
-    if (Find(name) == nullptr) return "a saved note without its value";
-    KeyRecord note = *Find(name);
-    note.kind = KeyKind::kSavedNote;
-    note.flags = author.owner.value();
-    note.token = author.token;
-    keys_.Amend(std::move(note));
-  }
-  return nullptr;
 }
 
 }  // namespace lockservice

@@ -54,7 +54,7 @@ class ValueStore {
   // S24: fills an empty store with the keys that outlast their sessions and leases.
   void CopyDurable(const ValueStore& from);
 
-  // ---- in the layouts below kKeysLevel. Load fills an empty store.
+  // ---- in the layouts below kKeysLevel (layouts.cc). Load fills an empty store.
   void Save(paxos::BinaryWriter& writer) const;
   void Load(paxos::BinaryReader& reader);
   // What came with kRenewalsLevel: which values are notes. LoadAuthors follows Load, and returns

@@ -166,11 +166,9 @@ class LockSet {
   // The waiting contenders follow the locks.
   void SaveContenders(paxos::BinaryWriter& writer) const;
   const char* LoadContenders(paxos::BinaryReader& reader);
-  // In the layout below kObjectsLevel.
-  void SaveExclusive(paxos::BinaryWriter& writer) const { detail::SaveExclusive(*store_, writer); }
-  const char* LoadExclusive(paxos::BinaryReader& reader) {
-    return detail::LoadExclusive(*store_, reader);
-  }
+  // In the layout below kObjectsLevel (objects/layouts.cc).
+  void SaveExclusive(paxos::BinaryWriter& writer) const;
+  const char* LoadExclusive(paxos::BinaryReader& reader);
   // S24
   void GoOnFrom(Token last) { detail::GoOnFrom(*store_, last); }
   void CopyDurable(const LockSet& from) { detail::CopyDurable(*store_, *from.store_); }

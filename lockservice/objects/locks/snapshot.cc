@@ -3,27 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "lockservice/objects/query.h"
 #include "paxos/check.h"
 
 namespace lockservice::detail {
 namespace {
-
-template <class T>
-T ReadA(paxos::BinaryReader& reader) {
-  T value{};
-  reader.Read(value);
-  return value;
-}
-
-// Reads a count, and calls `load` so often, or until something is wrong.
-template <class Load>
-const char* LoadEach(paxos::BinaryReader& reader, Load load) {
-  for (auto count = ReadA<std::uint64_t>(reader); count > 0 && reader.ok(); --count) {
-    if (const char* flaw = load()) return flaw;
-  }
-  return nullptr;
-}
 
 bool CouldBeGranted(const std::string& name, const LockHold& hold) {
   if (!hold.more) return hold.mode != Mode::kPermits;
@@ -34,6 +17,24 @@ bool CouldBeGranted(const std::string& name, const LockHold& hold) {
          hold.holder.since < paxos::LogTime::max() - kHoldTimeMax &&
          std::all_of(places.begin(), places.end(), [&](auto place) { return place < claim.limit; });
 }
+
+const char* LoadLock(LockStore& store, paxos::BinaryReader& reader) {
+  auto name = ReadA<std::string>(reader);
+  if (!IsNextName(store, name)) return "a name that is none, or out of order";
+  const auto lock = store.MakeLast(std::move(name));
+  lock->second.set_newest(ReadA<Token>(reader));
+  const char* flaw = LoadEach(reader, [&] {
+    LockHold hold{ReadA<Holder>(reader), ReadA<Mode>(reader), ReadA<HoldState>(reader)};
+    if (ReadA<bool>(reader)) hold.set_extras(ReadA<HoldExtras>(reader));
+    return LoadHold(store, lock, std::move(hold));
+  });
+  if (flaw != nullptr) return flaw;
+  flaw = LoadEach(reader, [&] { return LoadWaiter(store, lock, ReadA<LockRequest>(reader)); });
+  if (lock->second.FirstWaiterFits()) store.dirty().insert(lock->first);
+  return flaw;
+}
+
+}  // namespace
 
 bool IsNextName(const LockStore& store, const std::string& name) {
   return IsName(name) && (store.locks().empty() || store.locks().rbegin()->first < name);
@@ -69,44 +70,6 @@ const char* LoadWaiter(LockStore& store, LockAt lock, LockRequest request) {
   return nullptr;
 }
 
-const char* LoadLock(LockStore& store, paxos::BinaryReader& reader) {
-  auto name = ReadA<std::string>(reader);
-  if (!IsNextName(store, name)) return "a name that is none, or out of order";
-  const auto lock = store.MakeLast(std::move(name));
-  lock->second.set_newest(ReadA<Token>(reader));
-  const char* flaw = LoadEach(reader, [&] {
-    LockHold hold{ReadA<Holder>(reader), ReadA<Mode>(reader), ReadA<HoldState>(reader)};
-    if (ReadA<bool>(reader)) hold.set_extras(ReadA<HoldExtras>(reader));
-    return LoadHold(store, lock, std::move(hold));
-  });
-  if (flaw != nullptr) return flaw;
-  flaw = LoadEach(reader, [&] { return LoadWaiter(store, lock, ReadA<LockRequest>(reader)); });
-  if (lock->second.FirstWaiterFits()) store.dirty().insert(lock->first);
-  return flaw;
-}
-
-const char* LoadExclusiveLock(LockStore& store, paxos::BinaryReader& reader) {
-  const auto name = ReadA<std::string>(reader);
-  if (!IsNextName(store, name)) return "a name that is none, or out of order";
-  const auto lock = store.MakeLast(name);
-  if (const char* flaw = LoadHold(store, lock, {ReadA<Holder>(reader)})) return flaw;
-  return LoadEach(reader, [&] {
-    const auto index = ReadA<paxos::CommandIndex>(reader);
-    auto waiter = ReadA<Waiter>(reader);
-    return LoadWaiter(
-        store, lock,
-        {.session = waiter.session,
-         .seq = waiter.seq,
-         .take = {.claims = {Claim{name}}, .owner = waiter.owner, .note = std::move(waiter.note)},
-         .is_acquire = true,
-         .index = index,
-         .since = waiter.since,
-         .position = index.value()});
-  });
-}
-
-}  // namespace
-
 void Save(const LockStore& store, paxos::BinaryWriter& writer) {
   writer.Write(store.last_token());
   writer.Write(store.revoked());
@@ -131,33 +94,6 @@ const char* Load(LockStore& store, paxos::BinaryReader& reader) {
   store.set_last_token(ReadA<Token>(reader));
   store.set_revoked(ReadA<std::set<paxos::SessionId>>(reader));
   return LoadEach(reader, [&] { return LoadLock(store, reader); });
-}
-
-void SaveExclusive(const LockStore& store, paxos::BinaryWriter& writer) {
-  writer.Write(store.last_token());
-  writer.Write(store.locks().size());
-  for (const auto& [name, lock] : store.locks()) {
-    PAXOS_CHECK("U1", lock.hold_count() == 1, name);
-    writer.Write(name);
-    writer.Write(lock.holds().front()->holder);
-    writer.Write(lock.queue().size());
-    for (const auto& [position, each] : lock.queue()) {
-      writer.Write(position);
-      writer.Write(
-          Waiter{each->session, each->seq, each->take.owner, each->since, each->take.note});
-    }
-  }
-}
-
-const char* LoadExclusive(LockStore& store, paxos::BinaryReader& reader) {
-  store.set_last_token(ReadA<Token>(reader));
-  if (const char* flaw = LoadEach(reader, [&] { return LoadExclusiveLock(store, reader); }))
-    return flaw;
-  std::vector<Token> tokens;
-  for (const auto& [name, lock] : store.locks()) tokens.push_back(lock.newest());
-  std::sort(tokens.begin(), tokens.end());
-  const bool repeat = std::adjacent_find(tokens.begin(), tokens.end()) != tokens.end();
-  return repeat ? "a token granted twice" : nullptr;
 }
 
 void GoOnFrom(LockStore& store, Token last) {
