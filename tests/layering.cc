@@ -238,6 +238,21 @@ void CheckWords(std::string_view path, std::string_view code, Strings& out) {
   }
 }
 
+// The layouts of snapshots are numbered by levels too, but depend on the state and not on the log.
+const Files kUnderNamedRules =
+    Files({"lockservice/objects/.*"})
+        .Except({"lockservice/objects/rules\\.h", "lockservice/objects/levels\\.h",
+                 "lockservice/objects/layouts\\.cc"});
+
+void CheckLevels(std::string_view path, const std::string& code, Strings& out) {
+  static const std::regex condition(
+      R"(levels(\(\))?\.(machine|core)\b|([<>]|[<>=!]=)\s*(\w+::)*k\w+Level\b|)"
+      R"(\bk\w+Level\s*([<>]|[=!]=)|\blevel\s*([<>]|[<>=!]=)\s*\d)");
+  std::smatch found;
+  if (kUnderNamedRules.Has(path) && std::regex_search(code, found, condition))
+    out.push_back("name this condition in lockservice/objects/rules.h: " + found.str());
+}
+
 // Whoever embeds the library has no lockd. Literals that follow each other are read as one.
 void CheckMessages(std::string_view path, const std::string& code, Strings& out) {
   if (!path.starts_with("paxos/") && !path.starts_with("net/") && !path.starts_with("storage/"))
@@ -360,7 +375,7 @@ const Files& PureLockService() {
 }
 
 Strings UnmatchedPatterns(const Strings& paths) {
-  std::vector<const Files*> all = {&kCore, &kProtocolParts, &kReplica, &kApply};
+  std::vector<const Files*> all = {&kCore, &kProtocolParts, &kReplica, &kApply, &kUnderNamedRules};
   for (const Part& part : Parts()) all.push_back(&part.files);
   for (const Ban& ban : Bans()) all.push_back(&ban.files);
   Strings unmatched;
@@ -379,6 +394,7 @@ std::vector<std::string> Violations(std::string_view path, std::string_view text
     CheckIncludes(path, includes, out);
     CheckOwnHeader(path, includes, out);
     CheckWords(AtHome(path), code, out);
+    CheckLevels(path, code, out);
     CheckMessages(AtHome(path), code, out);
   }
   for (const std::string& word : kLeftForLater) {

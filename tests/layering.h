@@ -50,6 +50,7 @@ std::string WithoutComments(std::string_view text);
 //  - third-party headers stay in the folder that owns them;
 //  - words that would break determinism or purity (a clock, chance, a thread) stay out of the core
 //    and the simulator;
+//  - the lock table asks objects/rules.h in place of comparing levels;
 //  - nothing is left marked for later.
 // `path` is relative to the root of the tree, such as "paxos/node.h".
 std::vector<std::string> Violations(std::string_view path, std::string_view text);

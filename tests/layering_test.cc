@@ -43,7 +43,7 @@ TEST(LayeringTest, RefusesIncludesThatPointOutward) {
   EXPECT_FALSE(Passes("net/wire.h", "#include \"storage/log/keys.h\""));
   EXPECT_FALSE(Passes("net/wire.h", "#include \"lockservice/server/server.h\""));
   EXPECT_FALSE(Passes("lockservice/objects/lock_table.h", "#include \"net/wire.h\""));
-  EXPECT_FALSE(Passes("lockservice/server/requests.cc", "#include \"net/wire.h\""));
+  EXPECT_FALSE(Passes("lockservice/server/server.cc", "#include \"net/wire.h\""));
   EXPECT_FALSE(Passes("lockservice/lockd/lockd.cc", "#include \"sim/world/cluster.h\""));
   EXPECT_FALSE(Passes("sim/world/cluster.h", "#include \"tests/layering.h\""));
 }
@@ -52,6 +52,15 @@ TEST(LayeringTest, KeepsTheSubfoldersOfTheLockTablePure) {
   EXPECT_FALSE(Passes("lockservice/objects/locks/grant.cc", "#include \"net/wire.h\""));
   EXPECT_FALSE(Passes("lockservice/objects/keys/editor.h", "std::unordered_map<int, int> m;"));
   EXPECT_TRUE(Passes("lockservice/client/members/link_io.h", "#include \"net/wire.h\""));
+}
+
+TEST(LayeringTest, OnlyTheRulesOfTheLockTableCompareLevels) {
+  for (const char* code : {"now_.levels.machine >= 7", "level < detail::kExcusesLevel",
+                           "kKeysLevel <= known", "level == 4"}) {
+    EXPECT_FALSE(Passes("lockservice/objects/keys/editor.cc", code)) << code;
+    EXPECT_TRUE(Passes("lockservice/objects/rules.h", code)) << code;
+  }
+  EXPECT_TRUE(Passes("lockservice/objects/operation.cc", "level = kKeysLevel;"));
 }
 
 TEST(LayeringTest, NamesEachPatternAndExceptionThatMatchesNothing) {

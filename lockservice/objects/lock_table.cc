@@ -8,6 +8,7 @@
 #include "lockservice/objects/leases/lease_actions.h"
 #include "lockservice/objects/lock_table_parts.h"
 #include "lockservice/objects/one_of.h"
+#include "lockservice/objects/rules.h"
 
 namespace lockservice {
 namespace {
@@ -66,10 +67,10 @@ struct Execute {
       if (names_none && IsOfRecipe(hold->mode) && is_older) breaking.token = hold->holder.token;
     }
     std::set<Token> readers;
-    if (names_none && call.levels.machine >= kContendersLevel)  // [U1]
+    if (names_none && detail::RulesAt(call.levels).breaks_all_workers)  // [U1]
       readers = detail::WorkersAt(table.values.keys(), breaking.name);
     readers.erase(breaking.token);
-    if (!breaking.at_once && call.levels.core >= paxos::kTermsLevel &&  // [U1]
+    if (!breaking.at_once && detail::RulesAt(call.levels).denies_endless_breaks &&  // [U1]
         HitsEndlessLease(table, breaking, readers))
       return table.locks.Deny(Denial::kBusy, breaking.name);
     table.leases.BeforeBreak(breaking);
@@ -91,7 +92,7 @@ struct Execute {
   std::optional<OperationReply> operator()(Traced& traced) const {
     const bool is_of_lease = std::holds_alternative<LeaseCall>(traced.operation);
     const paxos::SessionId session = is_of_lease ? LeaseId{call.index.value()} : call.session;
-    if (is_of_lease && call.levels.machine >= kForceLevel) {  // [U1]
+    if (is_of_lease && detail::RulesAt(call.levels).records_force) {  // [U1]
       const auto& inner = std::get<LeaseCall>(traced.operation);
       if (detail::MayBeForce(inner)) table.locks.force() = detail::Force::Of(inner, traced.origin);
     }
@@ -132,7 +133,8 @@ struct LookUp {
 
 bool IsUnderstood(const Operation& operation, const paxos::Levels& levels) {
   if (!NeedsObjectsLevel(operation)) return true;
-  return levels.machine >= detail::LevelOf(operation) && ValidateOperation(operation).ok();  // [U1]
+  return detail::RulesAt(levels).Knows(detail::LevelOf(operation)) &&
+         ValidateOperation(operation).ok();  // [U1]
 }
 
 template <class Plain>
@@ -168,7 +170,7 @@ void LockTable::BeforeCommand(const paxos::ApplyContext& context) {
     if (last_token() == Token{} || parts_->events.is_started()) Open(context.index);
   }
   parts_->now = context;
-  if (context.levels.machine >= kObjectsLevel && !parts_->events.is_started()) {
+  if (detail::RulesAt(context.levels).records_events && !parts_->events.is_started()) {
     const Token opening = parts_->locks.opening_token();
     const paxos::CommandIndex first{last_token() == opening ? opening.value()
                                                             : context.index.value()};

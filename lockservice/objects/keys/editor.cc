@@ -9,6 +9,7 @@
 
 #include "lockservice/objects/keys/listing.h"
 #include "lockservice/objects/leases/script_commit.h"
+#include "lockservice/objects/rules.h"
 #include "paxos/check.h"
 
 namespace lockservice::detail {
@@ -135,8 +136,8 @@ class Editor {
       return EditFault::kExists;
     const LeaseId lease = key.lease;
     // In Consul, a write that changes nothing moves no index.
-    const bool is_same =
-        has_contenders_ && tenant_.door == Door::kConsul && before != nullptr && key == *before;
+    const bool is_same = rules_.skips_same_writes && tenant_.door == Door::kConsul &&
+                         before != nullptr && key == *before;
     const KeyRecord& after = is_same ? *before : keys_.Put(std::move(key), revision_, lease);
     if (put.shows == PutShows::kWrittenWithoutBytes)
       result.page = BoundedPage({.detail = KeyDetail::kWithoutBytes}, {&after});
@@ -201,10 +202,10 @@ class Editor {
   [[nodiscard]] bool MayEndClaimOf(const KeyRecord& key) const {
     if (!key.tie) return true;
     const bool is_broken =
-        has_contenders_ && key.tie->lock == key.name && locks_.IsRevoked(key.lease);
+        rules_.protects_claims && key.tie->lock == key.name && locks_.IsRevoked(key.lease);
     if (is_broken && tenant_.door == Door::kConsul) return false;  // its index stays visible
     // A destroyed session's locks get their lock-delay only when its lease expires.
-    if (has_contenders_ && tenant_.door == Door::kConsul && key.tie->lock == key.name &&
+    if (rules_.protects_claims && tenant_.door == Door::kConsul && key.tie->lock == key.name &&
         IsOwn(key.lease) && leases_.find(key.lease)->second.ttl == kTtlOfEnded)
       return false;
     return recognised_.contains(key.name) || (!key.tie->is_guarded && !is_broken);
@@ -233,9 +234,10 @@ class Editor {
     if (const EditFault fault = CheckChange(*before); fault != EditFault::kNone) return fault;
     if (!before->tie || put.lease.value_or(before->lease) == before->lease) return EditFault::kNone;
     if (IsOfRecipe(before->tie->mode)) return EditFault::kBusy;
-    if (has_contenders_ && put.claim && tenant_.door == Door::kConsul) return EditFault::kBusy;
-    const bool is_plain_move =
-        has_contenders_ && !put.claim && before->tie->lock == put.name && MayEndClaimOf(*before);
+    if (rules_.protects_claims && put.claim && tenant_.door == Door::kConsul)
+      return EditFault::kBusy;
+    const bool is_plain_move = rules_.moves_claimed_keys && !put.claim &&
+                               before->tie->lock == put.name && MayEndClaimOf(*before);
     const bool may = put.lease == LeaseId{}
                          ? put.kind == KeyKind::kOutlivesLease && MayEndClaimOf(*before)
                          : is_plain_move || recognised_.contains(put.name);
@@ -260,7 +262,7 @@ class Editor {
     if (key.lease == LeaseId{}) key.tie.reset();
     // [S32] A holder that takes its lock again after a refusal would be refused again and again.
     if (key.tie && put.lease == before->lease && marks_.excused.Has(key.tie->lock) &&
-        keys_.now().levels.machine >= kTakeoversLevel)  // [U1]
+        rules_.unguards_excused_keys)  // [U1]
       key.tie->is_guarded = false;
     return key;
   }
@@ -271,7 +273,7 @@ class Editor {
     const KeyRecord* parent = keys_.Find(KeySpace::kTree, ParentOf(beginning));
     std::uint64_t number = parent != nullptr ? parent->tree.creations : 0;
     const auto name = [&] { return fmt::format("{}{:010}", beginning, number); };
-    if (!has_contenders_ || parent == nullptr) return name();
+    if (!rules_.skips_taken_numbers || parent == nullptr) return name();
     constexpr std::uint64_t kStepMax = 1U << 24;
     for (std::uint64_t step = 1; step <= kStepMax && keys_.Find(KeySpace::kTree, name()) != nullptr;
          step *= 2)
@@ -338,7 +340,8 @@ class Editor {
     if (const std::optional<OperationReply> refusal = locks_.Refusal(*request_))
       return std::holds_alternative<Denied>(*refusal) ? EditFault::kBusy : EditFault::kFull;
     const bool may_come_late = marks_.expired.Has(claim.lock) || key.token != Token{};
-    const bool is_disputed = !has_contenders_ || (may_come_late && !marks_.excused.Has(claim.lock));
+    const bool is_disputed =
+        !rules_.marks_expired_keys || (may_come_late && !marks_.excused.Has(claim.lock));
     key.tie = {claim.lock, mode, now.index, claim.is_guarded && is_disputed};
     waits_ = !lock.queue().empty() || !lock.Fits(*request_, request_->claim());
     key.token = waits_ ? Token{} : revision_;
@@ -359,7 +362,7 @@ class Editor {
     keys_.Put(std::move(placeholder), revision, {});
     // A placeholder that has zeros in place of its key's digits leaves a number for its alias
     // (doors/zookeeper/recipes.h).
-    if (edit_.space == KeySpace::kTree && keys_.now().levels.machine >= kForceLevel &&  // [U1]
+    if (edit_.space == KeySpace::kTree && rules_.leaves_numbers_for_aliases &&  // [U1]
         std::ranges::count(beginning, '0') > std::ranges::count(of_key, '0')) {
       KeyRecord parent = *keys_.Find(KeySpace::kTree, ParentOf(beginning));
       ++parent.tree.creations;
@@ -411,7 +414,7 @@ class Editor {
   const Tenant& tenant_;
   const EditKeys& edit_;
   const Revision revision_;
-  const bool has_contenders_ = keys_.now().levels.machine >= kContendersLevel;  // [U1]
+  const TableRules rules_ = RulesAt(keys_.now().levels);  // [U1]
   std::size_t at_ = 0;
   std::vector<bool> is_met_;  // of branches
   std::vector<bool> is_skipped_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lockservice/objects/keys/recipes.h"
+#include "lockservice/objects/rules.h"
 #include "paxos/check.h"
 
 namespace lockservice::detail {
@@ -38,7 +39,7 @@ KeyStore::Place KeyStore::PlaceOf(KeySpace space, std::string_view name) {
 // ---- revisions ------------------------------------------------------------------------------
 
 Revision KeyStore::DrawRevision() {
-  if (counter_ == nullptr || now_.levels.machine < kKeysLevel) return {};  // [U1]
+  if (counter_ == nullptr || !RulesAt(now_.levels).has_revisions) return {};  // [U1]
   if (drawn_ != std::pair(now_.index, revision())) AdvanceTo(next_revision());
   drawn_ = {now_.index, revision()};
   return revision();
@@ -298,7 +299,7 @@ bool KeyStore::Fits(const Amount& before, const Amount& after, Reserve reserve) 
   const auto sixteenths = static_cast<std::size_t>(reserve);
   const auto fits = [&](std::size_t Amount::*part, std::size_t limit) {
     if (after.*part <= limit) return true;
-    if (now_.levels.machine < kContendersLevel) return false;  // [U1]
+    if (!RulesAt(now_.levels).has_reserves) return false;  // [U1]
     return after.*part <= std::max(before.*part, limit + sixteenths * ((limit + 15) / 16));
   };
   return fits(&Amount::keys, options_.values_max) && fits(&Amount::bytes, options_.value_bytes_max);

@@ -17,6 +17,7 @@
 
 #include "lockservice/objects/event_log.h"
 #include "lockservice/objects/keys/key_history.h"
+#include "lockservice/objects/rules.h"
 #include "paxos/state_machine.h"
 
 namespace lockservice::detail {
@@ -50,7 +51,7 @@ class KeyStore {
   void AdvanceTo(Revision revision);
   // Before each command. [U1] The first one at kKeysLevel gives older values their revision.
   void Revise() {
-    if (has_unrevised_ && now_.levels.machine >= kKeysLevel) ReviseAll();
+    if (has_unrevised_ && RulesAt(now_.levels).has_revisions) ReviseAll();
   }
 
   // ---- changes. `writer` is the session that native watchers are told.

@@ -2,13 +2,15 @@
 
 #include <algorithm>
 
+#include "lockservice/objects/rules.h"
+
 namespace lockservice::detail {
 
 // [S37]
 OperationReply JointAction::Apply() {
   if (std::optional<Denied> changed = FindChange()) return *std::move(changed);
   if (std::optional<Denied> denied = JudgeCompanions()) return *std::move(denied);
-  if (set_.now_.levels.machine >= kContendersLevel && !HasRoomForLocks())  // [U1]
+  if (RulesAt(set_.now_.levels).checks_room_for_all_steps && !HasRoomForLocks())  // [U1]
     return LockError::kTooManyLocks;
   const std::vector<std::string> counters_before = FindCounters();
   for (ActTogether::Step& step : commit_.together.steps) {

@@ -7,6 +7,7 @@
 
 #include "lockservice/objects/keys/editor.h"
 #include "lockservice/objects/leases/joint_action.h"
+#include "lockservice/objects/rules.h"
 
 namespace lockservice::detail {
 
@@ -21,7 +22,7 @@ std::optional<OperationReply> LeaseActions::Apply(LeaseAction& action) {
 // To Redis' clients a companion is a key that exists.
 const Claim* LeaseActions::ClaimOnACompanion(const OpenLease& open) const {
   if (tenant_.door != Door::kRedis || !open.take || values_ == nullptr || !values_->has_authors() ||
-      now_.levels.machine < kScriptsLevel)  // [U1]
+      !RulesAt(now_.levels).companions_exclude_locks)  // [U1]
     return nullptr;
   for (const Claim& claim : open.take->claims) {
     const KeyRecord* key = values_->keys().Find(KeySpace::kFlat, claim.name);
@@ -80,15 +81,15 @@ std::optional<OperationReply> LeaseActions::Do(CloseLease& close) {
 }
 
 std::optional<OperationReply> LeaseActions::Do(ContestLease& contest) {
-  if (now_.levels.machine < kRenewalsLevel) return LockError::kBadOperation;  // [U1]
+  if (!RulesAt(now_.levels).marks_expired_redis_locks) return LockError::kBadOperation;  // [U1]
   if (const auto error = WhyNot(contest.lease)) return *error;
   set_.contested_.insert(contest.lease);
   const bool has_keys = tenant_.door == Door::kEtcd || tenant_.door == Door::kConsul;
-  if (has_keys && now_.levels.machine >= kExcusesLevel) {  // [U1]
+  if (has_keys && RulesAt(now_.levels).excuses_keys) {  // [U1]
     for (std::string& name : locks_.NamesHeldBy(contest.lease))
       set_.excused_keys().Add(std::move(name));
   }
-  if (now_.levels.machine >= kTakeoversLevel) {  // [U1]
+  if (RulesAt(now_.levels).counts_refusals) {  // [U1]
     const std::vector<std::string> holds = locks_.NamesHeldBy(contest.lease);
     for (const std::string& name : std::set(holds.begin(), holds.end()))
       set_.refusals_.Add(name, now_.log_time);
@@ -142,7 +143,7 @@ bool LeaseActions::MayGoOn(const LeaseFacts& lease) const { return !locks_.IsRev
 std::optional<OperationReply> LeaseActions::Do(KeepHeld& keep) { return Keep(keep, std::nullopt); }
 
 std::optional<OperationReply> LeaseActions::Do(RetimeHeld& retime) {
-  if (now_.levels.machine < kRenewalsLevel) return LockError::kBadOperation;  // [U1]
+  if (!RulesAt(now_.levels).records_renewals) return LockError::kBadOperation;  // [U1]
   return Keep(retime.keep, retime.as_of);
 }
 
@@ -185,7 +186,7 @@ std::optional<OperationReply> LeaseActions::Do(FreeHeld& free) {
 }
 
 std::optional<OperationReply> LeaseActions::Do(RewriteHeld& rewrite) {
-  if (now_.levels.machine < kRenewalsLevel) return LockError::kBadOperation;  // [U1]
+  if (!RulesAt(now_.levels).rewrites_holds) return LockError::kBadOperation;  // [U1]
   if (values_ == nullptr) return LockError::kBadOperation;
   const std::string& name = rewrite.name;
   const std::optional<Found> found = Find(name, {rewrite.token});
@@ -258,7 +259,7 @@ std::optional<OperationReply> LeaseActions::Do(OpaqueAction& opaque) {
     set_.redis_master_ = *master;
   } else if (const auto* expire = std::get_if<ExpireLease>(&*action)) {
     if (set_.IsAlive(expire->lease)) {
-      if (now_.levels.machine >= kTakeoversLevel &&
+      if (RulesAt(now_.levels).spares_leases_of_companions &&
           set_.OnlyTimesACompanion(expire->lease))  // [U1]
         return Leased{};
       if (set_.IsCounter(expire->lease)) return Leased{expire->lease};

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lockservice/objects/leases/lease_actions.h"
+#include "lockservice/objects/rules.h"
 
 namespace lockservice {
 namespace {
@@ -34,7 +35,7 @@ bool LeaseSet::HasRoomFor(const Tenant& tenant, const std::string& label) const 
 bool LeaseSet::HasRoomForLeases(const Tenant& tenant, std::size_t more) const {
   const std::size_t limit = options_.leases_max;
   if (leases_.size() + more <= limit) return true;
-  if (now_.levels.machine < kContendersLevel) return false;  // [U1]
+  if (!detail::RulesAt(now_.levels).has_reserves) return false;  // [U1]
   const auto own = count_of_tenant_.find(tenant);
   const std::size_t held = own == count_of_tenant_.end() ? 0 : own->second;
   return held + more <= limit / 8 && leases_.size() + more <= limit + limit / 4;
@@ -66,11 +67,13 @@ LeaseFacts& LeaseSet::Add(LeaseFacts&& lease) {
 }
 
 bool LeaseSet::UsesMarks(const LeaseFacts& lease) const {
-  return lease.tenant.door == Door::kRedis && now_.levels.machine >= kRenewalsLevel;  // [U1]
+  return lease.tenant.door == Door::kRedis &&
+         detail::RulesAt(now_.levels).marks_expired_redis_locks;  // [U1]
 }
 
 bool LeaseSet::KeepsPastOf(const LeaseFacts& lease) const {
-  return lease.tenant.door == Door::kRedis && now_.levels.machine >= kTakeoversLevel;  // [U1]
+  return lease.tenant.door == Door::kRedis &&
+         detail::RulesAt(now_.levels).keeps_redis_pasts;  // [U1]
 }
 
 // Why nobody is expected to come late for a lease that expires with this command. Empty: somebody
@@ -85,7 +88,7 @@ std::string_view LeaseSet::ExcuseOf(const LeaseFacts& lease) const {
 
 void LeaseSet::LeaveMarks(const LeaseFacts& lease) {
   const bool has_keys = (lease.tenant.door == Door::kEtcd || lease.tenant.door == Door::kConsul) &&
-                        now_.levels.machine >= kContendersLevel;  // [U1]
+                        detail::RulesAt(now_.levels).marks_expired_keys;  // [U1]
   if ((!has_keys && !UsesMarks(lease)) || !ExcuseOf(lease).empty()) return;
   for (std::string& name : locks_.NamesHeldBy(lease.id))
     (has_keys ? key_marks_.expired : marks_).Add(std::move(name));
@@ -101,7 +104,7 @@ void LeaseSet::NoteRewrite(const LeaseFacts& lease, const std::string& name) {
 // [S32] A holder whose release was refused would otherwise be refused for as long as it renews.
 void LeaseSet::NoteRenewal(LeaseFacts& lease) {
   if (contested_.erase(lease.id) > 0 && KeepsPastOf(lease)) pasts_[lease.id].is_eased = true;
-  if (now_.levels.machine >= kRenewalsLevel) lease.renewed = now_.index;  // [U1]
+  if (detail::RulesAt(now_.levels).records_renewals) lease.renewed = now_.index;  // [U1]
 }
 
 void LeaseSet::SetDeadline(LeaseFacts& lease, paxos::LogTime deadline) {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "lockservice/objects/lease.h"
+#include "lockservice/objects/rules.h"
 #include "lockservice/objects/transaction.h"
 #include "paxos/state_machine.h"
 
@@ -32,7 +33,7 @@ inline bool IsCompanion(const KeyRecord& key) {
 // otherwise begin to count anew, and give out its numbers again.
 inline bool IsGuardedCounter(const KeyRecord* key, const paxos::Levels& levels) {
   return key != nullptr && IsCompanion(*key) && NumberInValue(key->bytes) &&
-         levels.machine >= kTakeoversLevel;  // [U1]
+         RulesAt(levels).guards_counters;  // [U1]
 }
 // It stays one if another door writes a number to it.
 inline bool StaysCounter(const KeyRecord* key, std::string_view bytes,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "lockservice/objects/rules.h"
 #include "paxos/check.h"
 
 namespace lockservice::detail {
@@ -178,7 +179,7 @@ void LockStore::Unindex(HoldRef ref) {
 }
 
 void LockStore::Record(HoldRef ref, Change change, std::string_view data) {
-  if (IsOfRecipe(ref.hold->mode) && now_.levels.machine >= kContendersLevel) {  // [U1]
+  if (IsOfRecipe(ref.hold->mode) && RulesAt(now_.levels).contenders_wait) {  // [U1]
     const Token token = ref.hold->holder.token;
     if (change == Change::kGranted) contenders_.Add(ref.lock->first, token);
     if (change != Change::kBroken && contenders_.Of(ref.lock->first).contains(token)) return;
@@ -332,7 +333,7 @@ bool LockStore::MayWait(paxos::SessionId session, const LockState& lock) const {
 // Without the reserve, a few thousand long notes would stop all new locks.
 std::size_t LockStore::NoteBytesMaxFor(std::size_t bytes) const {
   const std::size_t limit = options_.note_bytes_max;
-  const bool has_reserve = now_.levels.machine >= kContendersLevel && bytes < limit >> 16;  // [U1]
+  const bool has_reserve = RulesAt(now_.levels).has_reserves && bytes < limit >> 16;  // [U1]
   return limit + (has_reserve ? limit / 4 : 0);
 }
 
