@@ -331,6 +331,7 @@ using paxos::service::Examine;
 using paxos::service::GroupInfo;
 using paxos::service::Holder;
 using paxos::service::HostInfo;
+using paxos::service::InstanceKey;
 using paxos::service::IssueCertificate;
 using paxos::service::Mismatch;
 using paxos::service::Placement;

@@ -186,8 +186,8 @@ void ShowStatus(const Words& words, const Survey& survey) {
   Print(words,
         json::object{{"hosts", hosts},
                      {"mismatches", MismatchesToJson(survey)},
-                     {"retired_hosts", NamesToJson(survey.known.retired_hosts())},
-                     {"retired_users", NamesToJson(survey.known.retired_users())}},
+                     {"retired_hosts", NamesToJson(survey.retired_hosts)},
+                     {"retired_users", NamesToJson(survey.retired_users)}},
         Table(rows) + (has_levels ? "\n" + levels : "") + (troubles.empty() ? "" : "\n") +
             troubles + fields);
 }
@@ -305,7 +305,7 @@ Status CheckHasMajority(const Survey& survey, const std::string& name, const Gro
 }
 
 int ExitCodeOfSurvey(const Words& words, const Survey& survey) {
-  if (const Status one = service::detail::CheckIsOneFleet(survey); !one.ok()) Say(one.message());
+  if (!survey.one_fleet.ok()) Say(survey.one_fleet.message());
   if (const Status same = service::detail::CheckMatchesRegister(survey); !same.ok())
     return FailWith(same);
   Status majorities;

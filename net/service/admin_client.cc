@@ -19,9 +19,10 @@
 namespace paxos::service {
 namespace {
 
+using detail::FleetSurvey;
 using detail::GroupTask;
 using detail::Surveyor;
-using Planner = std::function<Result<AdminClient::Moves>(const Survey&)>;
+using Planner = std::function<Result<AdminClient::Moves>(const FleetSurvey&)>;
 
 std::string TitleOfMove(const ReplicaMove& move) {
   if (move.from == move.to) return move.group + " on " + move.to;
@@ -30,13 +31,13 @@ std::string TitleOfMove(const ReplicaMove& move) {
 }
 
 struct PlannedRound {
-  Survey survey{};
+  FleetSurvey survey{};
   AdminClient::Moves moves{};
 };
 
 Result<PlannedRound> PlanRound(const Surveyor& surveyor, const Planner& planner) {
   Result<AdminClient::Moves> plan = AdminClient::Moves{};
-  Result<Survey> survey = surveyor.TakeUntil([&](const Survey& found) {
+  Result<FleetSurvey> survey = surveyor.TakeUntil([&](const FleetSurvey& found) {
     if (Status one = detail::CheckIsOneFleet(found); !one.ok()) return one;
     plan = planner(found);
     return plan ? Status::Ok() : plan.error();
@@ -148,7 +149,9 @@ AdminClient::AdminClient(std::unique_ptr<Surveyor> surveyor) : surveyor_(std::mo
 AdminClient::~AdminClient() = default;
 
 Result<Survey> AdminClient::TakeSurvey() const {
-  return surveyor_->TakeUntil([](const Survey& /*any*/) { return Status::Ok(); });
+  auto survey = surveyor_->TakeUntil([](const Survey& /*any*/) { return Status::Ok(); });
+  if (!survey) return survey.error();
+  return static_cast<Survey&&>(*survey);
 }
 
 Result<ClientOptions> AdminClient::OptionsOf(const Survey& survey, const std::string& group) const {
@@ -189,7 +192,7 @@ Result<std::string> AdminClient::Keep(const std::string& group, const std::strin
 }
 
 AdminClient::Backups AdminClient::BackUp(const std::string& path, const std::string& group) const {
-  return detail::BackUpGroups(*this, path, group, surveyor_->log());
+  return detail::BackUpGroups(*this, *surveyor_, path, group);
 }
 
 Result<AdminClient::Names> AdminClient::Create(const Names& groups, const Placement& placement) {
@@ -217,7 +220,7 @@ Result<std::string> AdminClient::RetireUser(const std::string& user, IfUnknown i
 }
 
 Result<std::string> AdminClient::MergeFleets() {
-  const Result<Survey> survey = surveyor_->TakeUntil([](const Survey& found) {
+  const Result<FleetSurvey> survey = surveyor_->TakeUntil([](const FleetSurvey& found) {
     if (Status can = detail::CheckCanMergeFleets(found); !can.ok()) return can;
     return detail::CheckAllAnswer(found, ". Start it, or drain it and leave its address out");
   });
@@ -229,8 +232,8 @@ Result<std::string> AdminClient::MergeFleets() {
 }
 
 Result<AdminClient::Moves> AdminClient::Move(const ReplicaMove& move) {
-  const Result<PlannedRound> plan =
-      PlanRound(*surveyor_, [&](const Survey& survey) { return detail::PlanMove(survey, move); });
+  const Result<PlannedRound> plan = PlanRound(
+      *surveyor_, [&](const FleetSurvey& survey) { return detail::PlanMove(survey, move); });
   if (!plan) return plan.error();
   Moves done;
   if (Status moved = RunRound(*surveyor_, *plan, done); !moved.ok()) return moved;
@@ -240,7 +243,7 @@ Result<AdminClient::Moves> AdminClient::Move(const ReplicaMove& move) {
 // The host is claimed before the first plan is made, so of two drains at least one sees the other.
 Result<AdminClient::Moves> AdminClient::Drain(const std::string& host, const Names& to) {
   detail::Claims claims(*surveyor_, detail::Claims::Purpose::kDraining);
-  const Result<Survey> first = surveyor_->TakeUntil([&](const Survey& survey) {
+  const Result<FleetSurvey> first = surveyor_->TakeUntil([&](const FleetSurvey& survey) {
     if (Status one = detail::CheckIsOneFleet(survey); !one.ok()) return one;
     if (Status known = detail::CheckKnown(survey, host); !known.ok()) return known;
     const HostInfo* const source = survey.FindHost(host);
@@ -250,7 +253,7 @@ Result<AdminClient::Moves> AdminClient::Drain(const std::string& host, const Nam
   if (const HostInfo* source = first->FindHost(host); source != nullptr && !source->trouble.ok())
     surveyor_->Say(Severity::kWarning,
                    "host " + host + " does not answer, so a group that only it has is not moved");
-  return MoveUntilDone(*surveyor_, [&](const Survey& survey) -> Result<Moves> {
+  return MoveUntilDone(*surveyor_, [&](const FleetSurvey& survey) -> Result<Moves> {
     if (const HostInfo* source = survey.FindHost(host);
         source != nullptr && claims.Lacks(*source)) {
       if (Status taken = claims.Take(*source); !taken.ok()) return taken;
@@ -261,7 +264,7 @@ Result<AdminClient::Moves> AdminClient::Drain(const std::string& host, const Nam
 
 Result<AdminClient::Moves> AdminClient::Balance(const Names& hosts) {
   std::set<std::string> told;
-  return MoveUntilDone(*surveyor_, [&](const Survey& survey) {
+  return MoveUntilDone(*surveyor_, [&](const FleetSurvey& survey) {
     for (const HostInfo& host : survey.hosts) {
       if (hosts.empty() && host.IsDrained() && told.insert(host.self.name).second)
         surveyor_->Say(
@@ -274,11 +277,11 @@ Result<AdminClient::Moves> AdminClient::Balance(const Names& hosts) {
 
 Result<AdminClient::Moves> AdminClient::Repair(const std::string& host) {
   return MoveUntilDone(*surveyor_,
-                       [&](const Survey& survey) { return detail::PlanRepair(survey, host); });
+                       [&](const FleetSurvey& survey) { return detail::PlanRepair(survey, host); });
 }
 
 Result<AdminClient::Names> AdminClient::Erase(const std::string& host, const Names& even_if_lost) {
-  const Result<Survey> survey = surveyor_->TakeUntil([&](const Survey& found) {
+  const Result<FleetSurvey> survey = surveyor_->TakeUntil([&](const FleetSurvey& found) {
     const HostInfo* const one = found.FindHost(host);
     return one != nullptr && one->is_retired && one->trouble.ok()
                ? Status::Ok()

@@ -70,14 +70,18 @@ void detail::NoteReplica(Register& known, const ReplicaInfo& replica) {
     known.Note(replica.group, replica.instance, RecordOf(*replica.members));
 }
 
-Survey detail::SurveyOf(std::vector<HostInfo> hosts, Register known) {
+detail::FleetSurvey detail::SurveyOf(std::vector<HostInfo> hosts, Register known) {
   std::ranges::sort(hosts, {},
                     [](const HostInfo& host) { return std::tie(host.self.name, host.address); });
-  Survey survey{.hosts = std::move(hosts), .known = std::move(known)};
+  FleetSurvey survey{{.hosts = std::move(hosts),
+                      .retired_hosts = known.retired_hosts(),
+                      .retired_users = known.retired_users()},
+                     std::move(known)};
   for (HostInfo& host : survey.hosts) {
     host.is_retired = survey.known.retired_hosts().contains(host.self.name);
-    for (const ReplicaInfo& replica : host.replicas) {
-      if (host.is_retired || survey.known.HasEnded(replica.group, replica.instance)) continue;
+    for (ReplicaInfo& replica : host.replicas) {
+      replica.has_ended = survey.known.HasEnded(replica.group, replica.instance);
+      if (host.is_retired || replica.has_ended) continue;
       GroupInfo& group = survey.groups[replica.group];
       if (!host.is_lone) NoteReplica(survey.known, replica);
       group.instance = std::max(group.instance, replica.instance);

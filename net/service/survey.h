@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,9 @@
 
 namespace paxos::service {
 
+// Tells a group from others that have had its name. AdminClient::Delete takes its ShortText.
+using InstanceKey = detail::InstanceKey;
+
 // The server of one group on one host.
 struct ReplicaInfo {
   std::string group{};
@@ -23,11 +27,10 @@ struct ReplicaInfo {
   std::string replaces{};                  // the member in whose place it has joined, or is joining
   // None while it does not run.
   std::optional<NodeStatus> status{};
-
-  // ---- internal
-  detail::InstanceKey instance{};
+  InstanceKey instance{};
   // The members whose addresses it has from ServiceOptions::moved, and whether its log agrees.
   std::map<NodeId, bool> moved{};
+  bool has_ended = false;  // its instance was deleted or replaced, as the survey has concluded
 
   template <class Archive>
   friend void serialize(Archive& ar, ReplicaInfo& r, unsigned version) {
@@ -90,7 +93,7 @@ struct GroupInfo {
   std::string leader{};  // its name; empty: no replica that is ready knows one
   std::size_t voters = 0;
   std::size_t ready_voters = 0;
-  detail::InstanceKey instance{};  // internal
+  InstanceKey instance{};
 };
 
 // What the hosts have of a name is not what their register says.
@@ -107,24 +110,15 @@ struct Mismatch {
 // "lost", "twins", "left over"
 std::string ShortText(Mismatch::Kind kind);
 
-namespace detail {
-// Hosts whose registers and replicas have instance ids in common, directly or through each other.
-struct Fleet {
-  std::vector<std::string> addresses{};  // at which they were asked
-  Register known{};
-};
-}  // namespace detail
-
 struct Survey {
   std::vector<HostInfo> hosts{};  // sorted by name
   // The cluster of lone services has the empty name, unless the caller has named it.
   std::map<std::string, GroupInfo> groups{};
   // By name. A lost group is only here.
   std::map<std::string, Mismatch> mismatches{};
-  // Internal: the hosts' registers, and what the replicas add.
-  detail::Register known{};
-  // Internal: empty unless the hosts belong to several fleets. Empty hosts belong to none.
-  std::vector<detail::Fleet> fleets{};
+  std::set<std::string> retired_hosts{};
+  std::set<std::string> retired_users{};
+  Status one_fleet{};  // kConflict: the hosts belong to several fleets, which it names
 
   // One that answers, if there are several of this name. Null if there is none.
   [[nodiscard]] const HostInfo* FindHost(const std::string& name) const;
@@ -133,6 +127,19 @@ struct Survey {
 };
 
 namespace detail {
+// Hosts whose registers and replicas have instance ids in common, directly or through each other.
+struct Fleet {
+  std::vector<std::string> addresses{};  // at which they were asked
+  Register known{};
+};
+
+// What the commands of an AdminClient plan from.
+struct FleetSurvey : Survey {
+  Register known{};  // the hosts' registers, and what the replicas add
+  // Empty unless the hosts belong to several fleets. Empty hosts belong to none.
+  std::vector<Fleet> fleets{};
+};
+
 // Null if there is none. Of two with one name, it is the one that joins.
 const MemberInfo* MemberNamed(const MembersStatus& members, const std::string& name);
 const MemberInfo* MemberWithId(const MembersStatus& members, NodeId node);
@@ -148,7 +155,7 @@ Status CheckNoGroupIsMissed(const Survey& survey);
 // Notes its instance, if that is founded.
 void NoteReplica(Register& known, const ReplicaInfo& replica);
 // Sorts the hosts, and works out the groups and how they differ from `known`.
-Survey SurveyOf(std::vector<HostInfo> hosts, Register known = {});
+FleetSurvey SurveyOf(std::vector<HostInfo> hosts, Register known = {});
 }  // namespace detail
 
 }  // namespace paxos::service

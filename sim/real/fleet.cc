@@ -131,7 +131,7 @@ class Fleet final : public Hosts {
     const Result<service::Survey> survey = admin.TakeSurvey();
     if (!survey) return survey.error();
     // A host with a new disk knows nothing until a command has been given its address with others.
-    if (survey->known.groups().empty()) return Status::Ok();
+    if (survey->groups.empty() && survey->mismatches.empty()) return Status::Ok();
     const auto made = admin.Create({NameOf(group)}, {.replicas = replicas});
     if (made && !made->empty()) world_.Fail("TWINS", NameOf(group) + " was created again");
     return Status::Ok();

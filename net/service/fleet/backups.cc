@@ -9,6 +9,7 @@
 #include "net/service/client/inquiries.h"
 #include "net/service/fleet/backup_list.h"
 #include "net/service/fleet/mismatches.h"
+#include "net/service/fleet/surveyor.h"
 #include "net/service/fleet/tasks.h"
 #include "net/service/host/directory.h"
 #include "storage/snapshots/snapshot_file.h"
@@ -36,7 +37,7 @@ enum class Earlier : std::uint8_t {
   kOtherInstance,
 };
 
-Earlier WhatIsIn(const BackupPlace& place, const BackupList& list, const Survey& survey,
+Earlier WhatIsIn(const BackupPlace& place, const BackupList& list, const FleetSurvey& survey,
                  const std::string& group, bool has_list) {
   if (!has_list || !storage::Exists(place.FileOf(group)).value_or(true)) return Earlier::kNothing;
   const auto listed = list.groups.find(group);
@@ -131,10 +132,11 @@ Status ForEachGroup(const AdminClient& admin, const Survey& survey, const std::s
   return done.ok() && only.empty() ? CheckNoneIsMissed(survey, log) : done;
 }
 
-AdminClient::Backups BackUpGroups(const AdminClient& admin, const std::string& path,
-                                  const std::string& only, const Log& log) {
+AdminClient::Backups BackUpGroups(const AdminClient& admin, const Surveyor& surveyor,
+                                  const std::string& path, const std::string& only) {
   if (path.empty()) return {.status = {ErrorCode::kInvalidArgument, "the backup needs a path"}};
-  const Result<Survey> survey = admin.TakeSurvey();
+  const Log& log = surveyor.log();
+  const auto survey = surveyor.TakeUntil([](const Survey& /*any*/) { return Status::Ok(); });
   if (!survey) return {.status = survey.error()};
   std::error_code ignored;  // Backup says why it cannot write
   const bool is_there = std::filesystem::is_directory(path, ignored);

@@ -14,7 +14,7 @@ using GroupWork = std::function<Status(const std::string& group, const ClientOpt
 Status ForEachGroup(const AdminClient& admin, const Survey& survey, const std::string& only,
                     const GroupWork& work, const Log& log);
 
-AdminClient::Backups BackUpGroups(const AdminClient& admin, const std::string& path,
-                                  const std::string& only, const Log& log);
+AdminClient::Backups BackUpGroups(const AdminClient& admin, const Surveyor& surveyor,
+                                  const std::string& path, const std::string& only);
 
 }  // namespace paxos::service::detail

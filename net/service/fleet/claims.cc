@@ -13,12 +13,12 @@ constexpr Duration kBetweenLooksAtRelease = std::chrono::milliseconds{20};
 
 }  // namespace
 
-Result<Survey> Claims::SurveyUntil(const std::function<Status(const Survey&)>& accept) {
+Result<FleetSurvey> Claims::SurveyUntil(const std::function<Status(const FleetSurvey&)>& accept) {
   bool has_taken = false;
-  const Result<Survey> first =
-      surveyor_.TakeUntil([&](const Survey& found) { return TakeAll(found, &has_taken); });
+  const Result<FleetSurvey> first =
+      surveyor_.TakeUntil([&](const FleetSurvey& found) { return TakeAll(found, &has_taken); });
   if (!first) return first.error();
-  return surveyor_.TakeUntil([&](const Survey& found) -> Status {
+  return surveyor_.TakeUntil([&](const FleetSurvey& found) -> Status {
     has_taken = false;
     if (Status taken = TakeAll(found, &has_taken); !taken.ok()) return taken;
     return has_taken ? Status(ErrorCode::kUnavailable, "further hosts answer") : accept(found);
@@ -26,7 +26,7 @@ Result<Survey> Claims::SurveyUntil(const std::function<Status(const Survey&)>& a
 }
 
 // All commands go by the order of names, so two do not wait for each other.
-Status Claims::TakeAll(const Survey& survey, bool* has_taken) {
+Status Claims::TakeAll(const FleetSurvey& survey, bool* has_taken) {
   for (const HostInfo& host : survey.hosts) {
     if (!Lacks(host)) continue;
     if (Status taken = Take(host); !taken.ok()) return taken;

@@ -23,7 +23,7 @@ class Claims {
 
   // As Surveyor::TakeUntil, but `accept` sees only surveys that were taken after each host that
   // answers was claimed. So they show all that an earlier command has ordered.
-  Result<Survey> SurveyUntil(const std::function<Status(const Survey&)>& accept);
+  Result<FleetSurvey> SurveyUntil(const std::function<Status(const FleetSurvey&)>& accept);
   [[nodiscard]] bool Lacks(const HostInfo& host) const;
   Status Take(const HostInfo& host);
   void Release();
@@ -31,7 +31,7 @@ class Claims {
 
  private:
   // Ok if it has held them all before.
-  Status TakeAll(const Survey& survey, bool* has_taken);
+  Status TakeAll(const FleetSurvey& survey, bool* has_taken);
 
   const Surveyor& surveyor_;
   const Purpose purpose_;

@@ -11,7 +11,7 @@ namespace paxos::service::detail {
 namespace {
 
 // Clients may have been told to use the tagged name, or may be about to be.
-Status CheckHasNoTaggedHeir(const Survey& survey, const std::string& name) {
+Status CheckHasNoTaggedHeir(const FleetSurvey& survey, const std::string& name) {
   const auto heir_in = [&](const auto& groups, const auto& counts) -> std::string {
     for (auto each = groups.lower_bound(name + "+");
          each != groups.end() && each->first.starts_with(name + "+"); ++each)
@@ -30,7 +30,7 @@ Status CheckHasNoTaggedHeir(const Survey& survey, const std::string& name) {
 }
 
 // Two groups of one name would each take a part of its calls, and an empty one would hide a loss.
-Status CheckIsNew(const Survey& survey, const std::string& name) {
+Status CheckIsNew(const FleetSurvey& survey, const std::string& name) {
   if (survey.known.InstancesOf(name).empty()) {
     for (const HostInfo& host : survey.hosts) {
       if (std::ranges::binary_search(host.given_up, name))
@@ -47,7 +47,7 @@ Status CheckIsNew(const Survey& survey, const std::string& name) {
 }
 
 // Clients with the same addresses as this command would not find the group.
-Status CheckIsNotApart(const Survey& survey, const std::string& name) {
+Status CheckIsNotApart(const FleetSurvey& survey, const std::string& name) {
   AdminClient::Names homes;
   for (const HostInfo& host : survey.hosts) {
     if (host.ReplicaOf(name) == nullptr) continue;
@@ -60,7 +60,7 @@ Status CheckIsNotApart(const Survey& survey, const std::string& name) {
 }
 
 // A replica that is left over is about to go.
-Status CheckMayBeCreated(const Survey& survey, const std::string& name) {
+Status CheckMayBeCreated(const FleetSurvey& survey, const std::string& name) {
   if (Status named = CheckGroupName(name); !named.ok()) return named.Annotate("group " + name);
   const auto found = survey.mismatches.find(name);
   if (found == survey.mismatches.end()) return CheckIsNotApart(survey, name);
@@ -69,7 +69,7 @@ Status CheckMayBeCreated(const Survey& survey, const std::string& name) {
   return {ErrorCode::kConflict, why.message()};
 }
 
-Status CheckRegisterHasRoom(const Survey& survey, const std::vector<NewGroup>& plan) {
+Status CheckRegisterHasRoom(const FleetSurvey& survey, const std::vector<NewGroup>& plan) {
   constexpr std::size_t kBytesOfAnEntry = 32;  // beside its names and addresses
   std::size_t bytes = plan.empty() ? 0 : Encode(survey.known).size();
   for (const NewGroup& group : plan) {
@@ -82,7 +82,7 @@ Status CheckRegisterHasRoom(const Survey& survey, const std::vector<NewGroup>& p
           "the register is full: it keeps each name that was ever founded, in at most 3 MiB"};
 }
 
-Result<NewGroup> PlanNewGroup(const Survey& survey, const std::string& name, Placer& placer,
+Result<NewGroup> PlanNewGroup(const FleetSurvey& survey, const std::string& name, Placer& placer,
                               std::size_t replicas) {
   if (Status is_new = CheckIsNew(survey, name); !is_new.ok()) return is_new;
   Origin origin;
@@ -93,7 +93,7 @@ Result<NewGroup> PlanNewGroup(const Survey& survey, const std::string& name, Pla
   return NewGroup{name, *std::move(founders), origin};
 }
 
-Result<NewGroup> PlanRestOfCreation(const Survey& survey, const std::string& name) {
+Result<NewGroup> PlanRestOfCreation(const FleetSurvey& survey, const std::string& name) {
   const std::vector<NodeId>& founders = survey.groups.at(name).members.founders;
   if (IsRestored(founders))
     return Status(ErrorCode::kConflict, "the restore of " + name + " was interrupted: repeat that");
@@ -105,7 +105,7 @@ Result<NewGroup> PlanRestOfCreation(const Survey& survey, const std::string& nam
 }  // namespace
 
 // [N1] Every replica that is there must run, and so be able to say that the founding is not over.
-Result<NewGroup> PlanRestOfFounding(const Survey& survey, const std::string& name) {
+Result<NewGroup> PlanRestOfFounding(const FleetSurvey& survey, const std::string& name) {
   for (const HostInfo& host : survey.hosts) {
     const ReplicaInfo* const replica = host.ReplicaOf(name);
     if (replica != nullptr && !replica->members)
@@ -121,7 +121,8 @@ Result<NewGroup> PlanRestOfFounding(const Survey& survey, const std::string& nam
   return group;
 }
 
-Result<std::vector<NewGroup>> PlanCreation(const Survey& survey, const AdminClient::Names& groups,
+Result<std::vector<NewGroup>> PlanCreation(const FleetSurvey& survey,
+                                           const AdminClient::Names& groups,
                                            const Placement& placement) {
   if (placement.replicas == 0)
     return Status(ErrorCode::kInvalidArgument, "a group needs a replica");
@@ -142,13 +143,13 @@ Result<std::vector<NewGroup>> PlanCreation(const Survey& survey, const AdminClie
   return plan;
 }
 
-std::uint64_t LastEpochOf(const Survey& survey, const std::string& name) {
+std::uint64_t LastEpochOf(const FleetSurvey& survey, const std::string& name) {
   std::uint64_t last = survey.groups.contains(name) ? survey.groups.at(name).instance.epoch : 0;
   for (const auto& [key, record] : survey.known.InstancesOf(name)) last = std::max(last, key.epoch);
   return last;
 }
 
-Status CheckHasNeverServed(const Survey& survey, const std::string& name) {
+Status CheckHasNeverServed(const FleetSurvey& survey, const std::string& name) {
   std::size_t witnesses = 0;
   for (const HostInfo& host : survey.hosts) {
     const ReplicaInfo* const replica = host.ReplicaOf(name);

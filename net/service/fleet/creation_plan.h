@@ -17,13 +17,14 @@ struct NewGroup {
 };
 
 // Of `groups`, those that are missing, or whose founding was interrupted.
-Result<std::vector<NewGroup>> PlanCreation(const Survey& survey, const AdminClient::Names& groups,
+Result<std::vector<NewGroup>> PlanCreation(const FleetSurvey& survey,
+                                           const AdminClient::Names& groups,
                                            const Placement& placement);
 // For a group of the survey that is not founded. Its origin is left empty.
-Result<NewGroup> PlanRestOfFounding(const Survey& survey, const std::string& name);
+Result<NewGroup> PlanRestOfFounding(const FleetSurvey& survey, const std::string& name);
 // The highest that an instance of the name has had.
-std::uint64_t LastEpochOf(const Survey& survey, const std::string& name);
+std::uint64_t LastEpochOf(const FleetSurvey& survey, const std::string& name);
 // For a group of the survey: nothing is chosen in it, and its silent founders are no majority.
-Status CheckHasNeverServed(const Survey& survey, const std::string& name);
+Status CheckHasNeverServed(const FleetSurvey& survey, const std::string& name);
 
 }  // namespace paxos::service::detail

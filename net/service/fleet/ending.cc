@@ -21,13 +21,13 @@ struct EndingPlan {
   GroupNames groups{};  // of which something was still to be ended
 };
 
-bool IsOnSomeHost(const Survey& survey, const std::string& group) {
+bool IsOnSomeHost(const FleetSurvey& survey, const std::string& group) {
   return std::ranges::any_of(
       survey.hosts, [&](const HostInfo& host) { return host.ReplicaOf(group) != nullptr; });
 }
 
 // An instance that was replaced gets the fate too, or the name would still be expected.
-void EndAllOf(const Survey& survey, const std::string& group, Fate fate, EndingPlan& ending) {
+void EndAllOf(const FleetSurvey& survey, const std::string& group, Fate fate, EndingPlan& ending) {
   bool has_news = IsOnSomeHost(survey, group);
   const auto end = [&](const InstanceKey& key, InstanceRecord record) {
     has_news = has_news || record.fate < fate;
@@ -39,7 +39,7 @@ void EndAllOf(const Survey& survey, const std::string& group, Fate fate, EndingP
   if (has_news) ending.groups.push_back(group);
 }
 
-Status EndTwin(const Survey& survey, const std::string& group, const std::string& instance,
+Status EndTwin(const FleetSurvey& survey, const std::string& group, const std::string& instance,
                EndingPlan& ending) {
   for (const auto& [key, record] : survey.known.InstancesOf(group)) {
     if (ShortText(key) != instance || record.fate == Fate::kLiving) continue;
@@ -56,7 +56,7 @@ Status EndTwin(const Survey& survey, const std::string& group, const std::string
   return {ErrorCode::kNotFound, group + " has no instance " + instance};
 }
 
-Status PlanDeletion(const Surveyor& surveyor, const Survey& survey, const std::string& group,
+Status PlanDeletion(const Surveyor& surveyor, const FleetSurvey& survey, const std::string& group,
                     const std::string& instance, EndingPlan& ending) {
   if (Status named = CheckGroupName(group); !named.ok()) return named.Annotate("group " + group);
   if (survey.known.InstancesOf(group).empty() && !IsOnSomeHost(survey, group))
@@ -70,7 +70,7 @@ Status PlanDeletion(const Surveyor& surveyor, const Survey& survey, const std::s
 }
 
 // Another fleet that heard of the ending would have an instance id in common with this one.
-Result<Survey> OnlyFleetOf(Survey survey, const Register& ended) {
+Result<FleetSurvey> OnlyFleetOf(FleetSurvey survey, const Register& ended) {
   if (survey.fleets.empty()) return survey;
   const auto fleet = std::ranges::find_if(
       survey.fleets, [&](const Fleet& each) { return each.known.IsOfSameFleet(ended); });
@@ -83,7 +83,7 @@ Result<Survey> OnlyFleetOf(Survey survey, const Register& ended) {
 }
 
 // A founding may have drawn its id meanwhile. Any other instance is not this command's to end.
-Register EndingsOfNewIds(const Survey& survey, const Register& ended) {
+Register EndingsOfNewIds(const FleetSurvey& survey, const Register& ended) {
   Register news;
   for (const auto& [group, instances] : ended.groups()) {
     for (LivingInstance each : LivingInstancesOf(survey, group)) {
@@ -97,8 +97,8 @@ Register EndingsOfNewIds(const Survey& survey, const Register& ended) {
   return news;
 }
 
-Status CheckIsBeyondHope(const Surveyor& surveyor, const Survey& survey, const std::string& group,
-                         AdminClient::Loss loss) {
+Status CheckIsBeyondHope(const Surveyor& surveyor, const FleetSurvey& survey,
+                         const std::string& group, AdminClient::Loss loss) {
   if (Status single = CheckHasNoTwins(survey); !single.ok()) return single;
   if (Status one = CheckIsOneFleet(survey); !one.ok()) return one;
   if (loss == AdminClient::Loss::kFounder) {
@@ -112,7 +112,7 @@ Status CheckIsBeyondHope(const Surveyor& surveyor, const Survey& survey, const s
   return Status::Ok();
 }
 
-Status CheckMayRetire(const Survey& survey) {
+Status CheckMayRetire(const FleetSurvey& survey) {
   if (Status one = CheckIsOneFleet(survey); !one.ok()) return one;
   for (const HostInfo& host : survey.hosts) {
     if (host.hidden > 0)
@@ -122,7 +122,7 @@ Status CheckMayRetire(const Survey& survey) {
 }
 
 // Without this, a misspelled name would be retired while the real one keeps its rights.
-Status CheckIsSeen(const Surveyor& surveyor, const Survey& survey, const HasSeenName& asked) {
+Status CheckIsSeen(const Surveyor& surveyor, const FleetSurvey& survey, const HasSeenName& asked) {
   std::string unasked;
   for (const HostInfo& host : survey.hosts) {
     if (host.is_retired || host.is_gone) continue;
@@ -140,8 +140,8 @@ Status CheckIsSeen(const Surveyor& surveyor, const Survey& survey, const HasSeen
 }
 
 // Those that answer get it first, since a key may be in the wrong hands.
-Status TellAllOfRetirement(const Surveyor& surveyor, const Survey& survey, const Register& news,
-                           const std::string& leaving_host) {
+Status TellAllOfRetirement(const Surveyor& surveyor, const FleetSurvey& survey,
+                           const Register& news, const std::string& leaving_host) {
   if (Status told = surveyor.Publish(survey, news); !told.ok()) return told;
   for (const HostInfo& host : survey.hosts) {
     if (host.is_retired || host.is_gone || KeepsRegister(host) ||
@@ -165,7 +165,7 @@ Status CheckIsCertifiable(const std::string& name) {
 
 }  // namespace
 
-Status CheckCanEnd(const Survey& survey, const std::string& group) {
+Status CheckCanEnd(const FleetSurvey& survey, const std::string& group) {
   for (const HostInfo& host : survey.hosts) {
     const ReplicaInfo* const replica = host.is_retired ? nullptr : host.ReplicaOf(group);
     if (replica == nullptr) continue;
@@ -177,9 +177,9 @@ Status CheckCanEnd(const Survey& survey, const std::string& group) {
 }
 
 // A directory that does not say what it is needs an order.
-Result<Survey> AwaitSetAside(const Surveyor& surveyor, const GroupNames& groups) {
+Result<FleetSurvey> AwaitSetAside(const Surveyor& surveyor, const GroupNames& groups) {
   constexpr int kPatiencesOfSettingAside = 3;
-  const auto check = [&](const Survey& survey) {
+  const auto check = [&](const FleetSurvey& survey) {
     Status waits;
     for (const HostInfo& host : survey.hosts) {
       for (const std::string& group : groups) {
@@ -203,7 +203,7 @@ Result<GroupNames> DeleteGroups(const Surveyor& surveyor, const GroupNames& grou
                                 const std::string& instance) {
   Claims claims(surveyor, Claims::Purpose::kFounding);
   EndingPlan ending;
-  Result<Survey> survey = claims.SurveyUntil([&](const Survey& found) {
+  Result<FleetSurvey> survey = claims.SurveyUntil([&](const FleetSurvey& found) {
     ending = {};
     for (const std::string& group : std::set(groups.begin(), groups.end())) {
       if (Status planned = PlanDeletion(surveyor, found, group, instance, ending); !planned.ok())
@@ -232,8 +232,8 @@ Result<GroupNames> DeleteGroups(const Surveyor& surveyor, const GroupNames& grou
 Result<GroupNames> AbandonGroup(const Surveyor& surveyor, const std::string& group,
                                 AdminClient::Loss loss) {
   Claims claims(surveyor, Claims::Purpose::kFounding);
-  const Result<Survey> survey = claims.SurveyUntil(
-      [&](const Survey& found) { return CheckIsBeyondHope(surveyor, found, group, loss); });
+  const Result<FleetSurvey> survey = claims.SurveyUntil(
+      [&](const FleetSurvey& found) { return CheckIsBeyondHope(surveyor, found, group, loss); });
   if (!survey) return survey.error();
   EndingPlan ending;
   EndAllOf(*survey, group, Fate::kAbandoned, ending);
@@ -255,7 +255,7 @@ Result<GroupNames> AbandonGroup(const Surveyor& surveyor, const std::string& gro
 Result<std::string> RetireHost(const Surveyor& surveyor, const std::string& host,
                                AdminClient::IfUnknown if_unknown) {
   if (Status named = CheckIsCertifiable(host); !named.ok()) return named;
-  const Result<Survey> survey = surveyor.TakeUntil([&](const Survey& found) -> Status {
+  const Result<FleetSurvey> survey = surveyor.TakeUntil([&](const FleetSurvey& found) -> Status {
     for (const auto& [name, group] : found.groups) {
       if (MemberNamed(group.members, host) != nullptr)
         return {ErrorCode::kConflict, host + " is a member of " + name + ": drain it first"};
@@ -297,7 +297,7 @@ Result<std::string> RetireUser(const Surveyor& surveyor, const std::string& user
                   "nobody else could administer the hosts: replace the authority instead");
   if (!surveyor.has_tls())
     return Status(ErrorCode::kConflict, "without TLS the hosts know no users");
-  const Result<Survey> survey = surveyor.TakeUntil(CheckMayRetire);
+  const Result<FleetSurvey> survey = surveyor.TakeUntil(CheckMayRetire);
   if (!survey) return survey.error();
   if (std::ranges::all_of(survey->hosts, &HostInfo::is_lone))
     return Status(ErrorCode::kForeign,

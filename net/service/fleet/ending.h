@@ -21,8 +21,8 @@ Result<std::string> RetireUser(const Surveyor& surveyor, const std::string& user
                                AdminClient::IfUnknown if_unknown);
 
 // Each host with a replica of that name can set it aside.
-Status CheckCanEnd(const Survey& survey, const std::string& group);
+Status CheckCanEnd(const FleetSurvey& survey, const std::string& group);
 // Waits until no host that answers has an ended replica of these names, or one that cannot be read.
-Result<Survey> AwaitSetAside(const Surveyor& surveyor, const AdminClient::Names& groups);
+Result<FleetSurvey> AwaitSetAside(const Surveyor& surveyor, const AdminClient::Names& groups);
 
 }  // namespace paxos::service::detail

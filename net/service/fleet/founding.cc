@@ -11,7 +11,7 @@ bool HasItsInstanceId(const ReplicaInfo& replica) {
   return replica.instance.id != InstanceId{} || replica.members->levels.core < kInstanceLevel;
 }
 
-Status CheckAllServe(const Survey& survey, const std::vector<NewGroup>& groups) {
+Status CheckAllServe(const FleetSurvey& survey, const std::vector<NewGroup>& groups) {
   for (const NewGroup& group : groups) {
     for (const MemberInfo& founder : group.founders) {
       const HostInfo* const host = survey.FindHost(founder.name);
@@ -33,7 +33,7 @@ Result<AdminClient::Names> CreateGroups(const Surveyor& surveyor, const AdminCli
                                         const Placement& placement) {
   Result<std::vector<NewGroup>> plan = std::vector<NewGroup>{};
   Claims claims(surveyor, Claims::Purpose::kFounding);
-  const Result<Survey> survey = claims.SurveyUntil([&](const Survey& found) {
+  const Result<FleetSurvey> survey = claims.SurveyUntil([&](const FleetSurvey& found) {
     for (const std::string& group : groups)
       if (Status named = surveyor.CheckIsNamed(group); !named.ok()) return named;
     plan = PlanCreation(found, groups, placement);
@@ -50,13 +50,13 @@ Result<AdminClient::Names> CreateGroups(const Surveyor& surveyor, const AdminCli
   if (Status made = RunTasks(tasks, surveyor.log()); !made.ok()) return made;
   // Until the first groups are shared, the next command could take their hosts for several fleets.
   if (!survey->known.groups().empty()) claims.Release();
-  const Result<Survey> after = AwaitFounding(surveyor, *plan);
+  const Result<FleetSurvey> after = AwaitFounding(surveyor, *plan);
   if (!after) return after.error();
   return created;
 }
 
 // After silence nothing is undone: the next run of the command goes on with the same founders.
-Status FoundOnHosts(const Surveyor& surveyor, const Survey& survey, const Claims& claims,
+Status FoundOnHosts(const Surveyor& surveyor, const FleetSurvey& survey, const Claims& claims,
                     const NewGroup& group) {
   std::vector<std::string> servers;
   servers.reserve(group.founders.size());
@@ -74,7 +74,7 @@ Status FoundOnHosts(const Surveyor& surveyor, const Survey& survey, const Claims
   return Status::Ok();
 }
 
-void UndoOnHosts(const Surveyor& surveyor, const Survey& survey, const Claims& claims,
+void UndoOnHosts(const Surveyor& surveyor, const FleetSurvey& survey, const Claims& claims,
                  const NewGroup& group) {
   for (const MemberInfo& founder : group.founders) {
     const HostInfo& host = *survey.FindHost(founder.name);
@@ -85,9 +85,9 @@ void UndoOnHosts(const Surveyor& surveyor, const Survey& survey, const Claims& c
   }
 }
 
-Result<Survey> AwaitFounding(const Surveyor& surveyor, const std::vector<NewGroup>& groups) {
-  Result<Survey> after =
-      surveyor.TakeUntil([&](const Survey& found) { return CheckAllServe(found, groups); });
+Result<FleetSurvey> AwaitFounding(const Surveyor& surveyor, const std::vector<NewGroup>& groups) {
+  Result<FleetSurvey> after =
+      surveyor.TakeUntil([&](const FleetSurvey& found) { return CheckAllServe(found, groups); });
   if (after) surveyor.Share(*after);
   return after;
 }

@@ -12,11 +12,11 @@ Result<AdminClient::Names> CreateGroups(const Surveyor& surveyor, const AdminCli
                                         const Placement& placement);
 
 // Orders each founder to make its directory. If one refuses, the others undo theirs.
-Status FoundOnHosts(const Surveyor& surveyor, const Survey& survey, const Claims& claims,
+Status FoundOnHosts(const Surveyor& surveyor, const FleetSurvey& survey, const Claims& claims,
                     const NewGroup& group);
-void UndoOnHosts(const Surveyor& surveyor, const Survey& survey, const Claims& claims,
+void UndoOnHosts(const Surveyor& surveyor, const FleetSurvey& survey, const Claims& claims,
                  const NewGroup& group);
 // Waits until all founders serve, and enters the groups into the register.
-Result<Survey> AwaitFounding(const Surveyor& surveyor, const std::vector<NewGroup>& groups);
+Result<FleetSurvey> AwaitFounding(const Surveyor& surveyor, const std::vector<NewGroup>& groups);
 
 }  // namespace paxos::service::detail

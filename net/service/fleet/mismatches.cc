@@ -13,7 +13,7 @@ std::vector<std::string> HostNamesOf(const LivingInstance& instance) {
   return {names.begin(), names.end()};
 }
 
-Mismatch LossOf(const Survey& survey, const std::string& name,
+Mismatch LossOf(const FleetSurvey& survey, const std::string& name,
                 const std::vector<LivingInstance>& living) {
   const std::string advice = "`quoratectl restore` it, or `quoratectl delete` it";
   if (living.empty())
@@ -46,7 +46,7 @@ Mismatch TwinsOf(const std::string& name, const std::vector<LivingInstance>& liv
            text + "Choose the one to give up, and `quoratectl delete " + name + " --instance ID`"}};
 }
 
-void NoteLeftOvers(Survey& survey, const HostInfo& host) {
+void NoteLeftOvers(FleetSurvey& survey, const HostInfo& host) {
   for (const ReplicaInfo& replica : host.replicas) {
     if (!survey.known.HasEnded(replica.group, replica.instance)) continue;
     const bool obeys = host.has_factory && KeepsRegister(host);
@@ -63,7 +63,7 @@ void NoteLeftOvers(Survey& survey, const HostInfo& host) {
 
 }  // namespace
 
-std::vector<LivingInstance> LivingInstancesOf(const Survey& survey, const std::string& name) {
+std::vector<LivingInstance> LivingInstancesOf(const FleetSurvey& survey, const std::string& name) {
   std::vector<LivingInstance> living;
   for (const auto& [key, record] : survey.known.InstancesOf(name))
     if (record.IsAlive()) living.push_back({key, record});
@@ -82,14 +82,14 @@ std::vector<LivingInstance> LivingInstancesOf(const Survey& survey, const std::s
   return living;
 }
 
-bool IsDeleted(const Survey& survey, const std::string& group) {
+bool IsDeleted(const FleetSurvey& survey, const std::string& group) {
   const Register::Instances& instances = survey.known.InstancesOf(group);
   return !instances.empty() && !survey.groups.contains(group) &&
          std::ranges::all_of(instances,
                              [](const auto& each) { return each.second.fate == Fate::kDeleted; });
 }
 
-void CompareWithRegister(Survey& survey) {
+void CompareWithRegister(FleetSurvey& survey) {
   std::set<std::string> homes;
   const auto compare = [&](const std::string& name) {
     const std::vector<LivingInstance> living = LivingInstancesOf(survey, name);
@@ -119,7 +119,7 @@ Status CheckMatchesRegister(const Survey& survey, const std::string& only) {
                                        " names are not as the register says, such as this");
 }
 
-Status CheckHasNoTwins(const Survey& survey) {
+Status CheckHasNoTwins(const FleetSurvey& survey) {
   for (const auto& [name, mismatch] : survey.mismatches)
     if (mismatch.kind == Mismatch::Kind::kTwins)
       return {ErrorCode::kConflict,
@@ -127,7 +127,7 @@ Status CheckHasNoTwins(const Survey& survey) {
   return Status::Ok();
 }
 
-Status CheckIsOneFleet(const Survey& survey, const std::vector<std::string>& founded) {
+Status CheckIsOneFleet(const FleetSurvey& survey, const std::vector<std::string>& founded) {
   const std::set names(founded.begin(), founded.end());
   const auto is_being_founded = [&](const Fleet& fleet) {
     return fleet.known.OnlyRetired() == survey.fleets.front().known.OnlyRetired() &&
@@ -144,7 +144,7 @@ Status CheckIsOneFleet(const Survey& survey, const std::vector<std::string>& fou
           text + ". List only the hosts of one, or make them one for good with `quoratectl merge`"};
 }
 
-Status CheckCanMergeFleets(const Survey& survey) {
+Status CheckCanMergeFleets(const FleetSurvey& survey) {
   if (Status single = CheckHasNoTwins(survey); !single.ok()) return single;
   for (const Fleet& fleet : survey.fleets) {
     for (const HostInfo& host : survey.hosts) {

@@ -24,7 +24,7 @@ Result<std::string> AwaitChange(const Future<std::string>& change, Duration pati
 class Mover {
  public:
   // The first two must outlive it.
-  Mover(const Surveyor& surveyor, const Survey& survey, ReplicaMove move)
+  Mover(const Surveyor& surveyor, const FleetSurvey& survey, ReplicaMove move)
       : surveyor_(surveyor), survey_(survey), move_(std::move(move)) {}
   // Waits for as long as a joiner's log grows, 60 times the patience for its snapshot, and three
   // times for anything else.
@@ -49,7 +49,7 @@ class Mover {
   Status CheckMajorityWithout(const MemberInfo& member);
 
   const Surveyor& surveyor_;
-  const Survey& survey_;
+  const FleetSurvey& survey_;
   const ReplicaMove move_;
   std::unique_ptr<Client> group_;
   bool is_read_replica_ = move_.from.empty() && move_.adds_read_replica;

@@ -9,7 +9,7 @@ namespace paxos::service::detail {
 namespace {
 
 // Such a replica does not tell yet what it is for.
-Status CheckNoneIsBeingMade(const Survey& survey) {
+Status CheckNoneIsBeingMade(const FleetSurvey& survey) {
   for (const HostInfo& host : survey.hosts) {
     for (const ReplicaInfo& replica : host.replicas) {
       if (replica.node == NodeId{} && IsUnsettled(replica))
@@ -22,7 +22,7 @@ Status CheckNoneIsBeingMade(const Survey& survey) {
 
 }  // namespace
 
-std::optional<ReplicaMove> MoveUnderWay(const Survey& survey, const std::string& name) {
+std::optional<ReplicaMove> MoveUnderWay(const FleetSurvey& survey, const std::string& name) {
   const MembersStatus& members = survey.groups.at(name).members;
   for (const MemberStatus& each : members.members) {
     if (each.member.role != MemberRole::kLearner) continue;
@@ -42,7 +42,7 @@ std::optional<ReplicaMove> MoveUnderWay(const Survey& survey, const std::string&
   return std::nullopt;
 }
 
-Result<Loads> LoadsOf(const Survey& survey, AdminClient::Names hosts) {
+Result<Loads> LoadsOf(const FleetSurvey& survey, AdminClient::Names hosts) {
   if (Status rests = CheckNoneIsBeingMade(survey); !rests.ok()) return rests;
   if (hosts.empty()) {
     for (const HostInfo& host : survey.hosts)
@@ -79,7 +79,7 @@ AdminClient::Names LightestFirst(const Loads& loads) {
   return hosts;
 }
 
-Result<Placer> Placer::Make(const Survey& survey, const AdminClient::Names& hosts) {
+Result<Placer> Placer::Make(const FleetSurvey& survey, const AdminClient::Names& hosts) {
   Result<Loads> loads = LoadsOf(survey, hosts);
   if (!loads) return loads.error();
   for (const std::string& host : hosts)

@@ -13,15 +13,15 @@ namespace paxos::service::detail {
 // How many replicas each host will have, once the moves that are under way have ended.
 using Loads = std::map<std::string, std::size_t>;
 // Empty `hosts` are as in AdminClient. A host that is being drained is left out.
-Result<Loads> LoadsOf(const Survey& survey, AdminClient::Names hosts);
+Result<Loads> LoadsOf(const FleetSurvey& survey, AdminClient::Names hosts);
 AdminClient::Names LightestFirst(const Loads& loads);
-std::optional<ReplicaMove> MoveUnderWay(const Survey& survey, const std::string& name);
+std::optional<ReplicaMove> MoveUnderWay(const FleetSurvey& survey, const std::string& name);
 
 // Chooses the founders of new groups, among hosts that have room.
 class Placer {
  public:
   // `survey` must outlive it. Empty `hosts` are as in AdminClient.
-  static Result<Placer> Make(const Survey& survey, const AdminClient::Names& hosts);
+  static Result<Placer> Make(const FleetSurvey& survey, const AdminClient::Names& hosts);
 
   // The `preferred` hosts, if they are as many and all can take the group. Otherwise those with the
   // fewest replicas.
@@ -29,9 +29,9 @@ class Placer {
                                         const AdminClient::Names& preferred = {});
 
  private:
-  Placer(const Survey& survey, Loads loads) : survey_(&survey), loads_(std::move(loads)) {}
+  Placer(const FleetSurvey& survey, Loads loads) : survey_(&survey), loads_(std::move(loads)) {}
 
-  const Survey* survey_;
+  const FleetSurvey* survey_;
   Loads loads_;
   std::map<std::string, std::size_t> added_;  // by host
 };

@@ -16,7 +16,7 @@ using PlannedMoves = AdminClient::Moves;
 
 // No group that is seen lists the host. If it does not answer itself, that is all there is to go
 // by.
-Status CheckIsDrained(const Survey& survey, const std::string& name) {
+Status CheckIsDrained(const FleetSurvey& survey, const std::string& name) {
   const HostInfo* const source = survey.FindHost(name);
   const bool answers = source != nullptr && source->trouble.ok();
   for (const HostInfo& host : survey.hosts) {
@@ -32,7 +32,7 @@ Status CheckIsDrained(const Survey& survey, const std::string& name) {
                                        " may have its only good copy"};
 }
 
-bool WasEverKnown(const Survey& survey, const std::string& name) {
+bool WasEverKnown(const FleetSurvey& survey, const std::string& name) {
   if (survey.known.retired_hosts().contains(name)) return true;
   for (const HostInfo& host : survey.hosts)
     if (host.self.name == name ||
@@ -52,7 +52,7 @@ Status CheckHasStarted(const HostInfo& host, const ReplicaInfo* replica, const G
   return {ErrorCode::kUnavailable, replica->group + " is starting on host " + host.self.name};
 }
 
-std::optional<ReplicaMove> FindEvenerMove(const Survey& survey, const Loads& loads,
+std::optional<ReplicaMove> FindEvenerMove(const FleetSurvey& survey, const Loads& loads,
                                           const std::set<std::string>& movable) {
   const HostNames hosts = LightestFirst(loads);
   if (hosts.empty()) return std::nullopt;
@@ -71,7 +71,7 @@ std::optional<ReplicaMove> FindEvenerMove(const Survey& survey, const Loads& loa
 
 }  // namespace
 
-Status CheckAllAnswer(const Survey& survey, const std::string& advice) {
+Status CheckAllAnswer(const FleetSurvey& survey, const std::string& advice) {
   for (const HostInfo& host : survey.hosts)
     if (!host.trouble.ok() && !host.is_gone && !host.is_retired)
       return {ErrorCode::kUnavailable, SilenceOf(host).message() + advice};
@@ -90,12 +90,12 @@ bool IsUnsettled(const ReplicaInfo& replica) {
          replica.verdict.state == ServerState::kCatchingUp;
 }
 
-Status CheckKnown(const Survey& survey, const std::string& name) {
+Status CheckKnown(const FleetSurvey& survey, const std::string& name) {
   if (!name.empty() && WasEverKnown(survey, name)) return Status::Ok();
   return {ErrorCode::kNotFound, "no group knows a host of the name \"" + name + "\""};
 }
 
-Status CheckTakesOrders(const Survey& survey, const std::string& host) {
+Status CheckTakesOrders(const FleetSurvey& survey, const std::string& host) {
   const HostInfo* const found = host.empty() ? nullptr : survey.FindHost(host);
   if (found == nullptr) {
     if (const HostInfo* nameless = survey.FindHost("");
@@ -116,7 +116,7 @@ Status CheckTakesOrders(const Survey& survey, const std::string& host) {
           host + " is no host with a factory (HostOptions::make_machine)"};
 }
 
-bool AreAddressesUnstored(const Survey& survey, const std::string& name, NodeId member) {
+bool AreAddressesUnstored(const FleetSurvey& survey, const std::string& name, NodeId member) {
   return std::ranges::any_of(survey.hosts, [&](const HostInfo& host) {
     const ReplicaInfo* const replica = host.ReplicaOf(name);
     return replica != nullptr && replica->members &&
@@ -125,7 +125,7 @@ bool AreAddressesUnstored(const Survey& survey, const std::string& name, NodeId 
   });
 }
 
-Result<PlannedMoves> PlanMove(const Survey& survey, const ReplicaMove& move) {
+Result<PlannedMoves> PlanMove(const FleetSurvey& survey, const ReplicaMove& move) {
   if (Status takes = CheckTakesOrders(survey, move.to); !takes.ok()) return takes;
   if (survey.FindHost(move.to)->is_draining)
     return Status(ErrorCode::kUnavailable, "host " + move.to + " is being drained");
@@ -134,7 +134,8 @@ Result<PlannedMoves> PlanMove(const Survey& survey, const ReplicaMove& move) {
   return PlannedMoves{move};
 }
 
-Result<PlannedMoves> PlanDrain(const Survey& survey, const std::string& host, const HostNames& to) {
+Result<PlannedMoves> PlanDrain(const FleetSurvey& survey, const std::string& host,
+                               const HostNames& to) {
   if (std::ranges::count(to, host) > 0)
     return Status(ErrorCode::kInvalidArgument,
                   "host " + host + " cannot take its own replicas: repair it instead");
@@ -175,7 +176,7 @@ Result<PlannedMoves> PlanDrain(const Survey& survey, const std::string& host, co
   return plan;
 }
 
-Result<PlannedMoves> PlanBalance(const Survey& survey, const HostNames& hosts) {
+Result<PlannedMoves> PlanBalance(const FleetSurvey& survey, const HostNames& hosts) {
   if (Status single = CheckHasNoTwins(survey); !single.ok()) return single;
   if (Status all = CheckAllAnswer(survey, ": start it, or name the hosts to use");
       hosts.empty() && !all.ok())
@@ -204,7 +205,7 @@ Result<PlannedMoves> PlanBalance(const Survey& survey, const HostNames& hosts) {
   return plan;
 }
 
-Result<PlannedMoves> PlanRepair(const Survey& survey, const std::string& host) {
+Result<PlannedMoves> PlanRepair(const FleetSurvey& survey, const std::string& host) {
   if (Status takes = CheckTakesOrders(survey, host); !takes.ok()) return takes;
   const HostInfo& found = *survey.FindHost(host);
   PlannedMoves plan;

@@ -14,22 +14,22 @@ namespace paxos::service::detail {
 Status SilenceOf(const HostInfo& host);
 
 // kUnavailable, with `advice` after the first that does not.
-Status CheckAllAnswer(const Survey& survey, const std::string& advice);
+Status CheckAllAnswer(const FleetSurvey& survey, const std::string& advice);
 // There is or was a host of this name. So a mistyped name does not pass for a host that is drained.
-Status CheckKnown(const Survey& survey, const std::string& name);
+Status CheckKnown(const FleetSurvey& survey, const std::string& name);
 // The host answers, is the only one of its name, and has a factory.
-Status CheckTakesOrders(const Survey& survey, const std::string& host);
+Status CheckTakesOrders(const FleetSurvey& survey, const std::string& host);
 
 // Each of these has at most one move for a group, so it may take another plan to reach the goal.
 // A move without `to` is for a replica that has no place to pass on, or for which no host is left.
-Result<AdminClient::Moves> PlanMove(const Survey& survey, const ReplicaMove& move);
-Result<AdminClient::Moves> PlanDrain(const Survey& survey, const std::string& host,
+Result<AdminClient::Moves> PlanMove(const FleetSurvey& survey, const ReplicaMove& move);
+Result<AdminClient::Moves> PlanDrain(const FleetSurvey& survey, const std::string& host,
                                      const AdminClient::Names& to);
-Result<AdminClient::Moves> PlanBalance(const Survey& survey, const AdminClient::Names& hosts);
-Result<AdminClient::Moves> PlanRepair(const Survey& survey, const std::string& host);
+Result<AdminClient::Moves> PlanBalance(const FleetSurvey& survey, const AdminClient::Names& hosts);
+Result<AdminClient::Moves> PlanRepair(const FleetSurvey& survey, const std::string& host);
 
 // Some replica has that member's addresses from ServiceOptions::moved, and not from its log.
-bool AreAddressesUnstored(const Survey& survey, const std::string& name, NodeId member);
+bool AreAddressesUnstored(const FleetSurvey& survey, const std::string& name, NodeId member);
 // It starts, or has yet to learn whether it is a member.
 bool IsUnsettled(const ReplicaInfo& replica);
 

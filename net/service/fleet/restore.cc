@@ -62,7 +62,7 @@ Result<BackupToRestore> ReadBackupOf(const std::string& group, const BackupPlace
 }
 
 // To take over their register would end the groups that they serve.
-Status CheckNoOtherFleetAnswers(const Survey& ours, const Survey& with_backup) {
+Status CheckNoOtherFleetAnswers(const FleetSurvey& ours, const FleetSurvey& with_backup) {
   for (const HostInfo& host : with_backup.hosts) {
     const auto is_same = [&](const HostInfo& each) {
       return each.trouble.ok() && each.self == host.self;
@@ -131,11 +131,11 @@ class Restorer {
   }
 
   Status Plan() {
-    const Result<Survey> found = claims_.SurveyUntil([this](const Survey& ours) {
+    const Result<FleetSurvey> found = claims_.SurveyUntil([this](const FleetSurvey& ours) {
       if (Status single = CheckHasNoTwins(ours); !single.ok()) return single;
       const auto names = std::ranges::to<AdminClient::Names>(std::views::keys(backups_));
       if (Status one = CheckIsOneFleet(ours, names); !one.ok()) return one;
-      Result<Survey> whole = ours.known.Includes(known_) ? ours : surveyor_.Take(known_);
+      Result<FleetSurvey> whole = ours.known.Includes(known_) ? ours : surveyor_.Take(known_);
       if (!whole) return whole.error();
       if (Status alone = CheckNoOtherFleetAnswers(ours, *whole); !alone.ok()) return alone;
       std::map<std::string, BackupToRestore> wanted = backups_;
@@ -218,7 +218,7 @@ class Restorer {
       if (plan_.endings.contains(group.name)) news.Merge(plan_.endings.at(group.name));
     }
     if (Status told = surveyor_.Publish(survey_, news); !told.ok()) return told;
-    const Result<Survey> after = AwaitSetAside(surveyor_, NamesOfGroups());
+    const Result<FleetSurvey> after = AwaitSetAside(surveyor_, NamesOfGroups());
     return after ? Status::Ok() : after.error();
   }
 
@@ -231,9 +231,10 @@ class Restorer {
 
   // The claims last, or another restore could take a group that is not founded yet for lost.
   Status AwaitAll() {
-    if (const Result<Survey> founded = AwaitFounding(surveyor_, plan_.groups); !founded)
+    if (const Result<FleetSurvey> founded = AwaitFounding(surveyor_, plan_.groups); !founded)
       return founded.error();
-    const Result<Survey> after = surveyor_.TakeUntil([this](const Survey& found) -> Status {
+    const Result<FleetSurvey> after = surveyor_.TakeUntil([this](
+                                                              const FleetSurvey& found) -> Status {
       for (const std::string& name : plan_.kept) {
         const auto group = found.groups.find(name);
         if (group != found.groups.end() && 2 * group->second.ready_voters > group->second.voters)
@@ -257,7 +258,7 @@ class Restorer {
   std::map<std::string, BackupToRestore> backups_;
   bool takes_all_lost_ = true;  // also the groups without a backup
   Register known_;              // that has come with them
-  Survey survey_;
+  FleetSurvey survey_;
   RestorePlan plan_;
   Status failure_;
 };

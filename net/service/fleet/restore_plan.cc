@@ -13,7 +13,7 @@ namespace {
 constexpr std::uint64_t kEpochAheadMax = 60;
 
 // A group that is only cut off would go on serving beside its successor.
-Status CheckSilentAreGone(const Survey& survey, const Restoration& wish) {
+Status CheckSilentAreGone(const FleetSurvey& survey, const Restoration& wish) {
   const std::vector<std::string>& gone = wish.gone;
   std::set<std::string> silent;
   for (const HostInfo& host : survey.hosts) {
@@ -32,7 +32,7 @@ Status CheckSilentAreGone(const Survey& survey, const Restoration& wish) {
               (wish.is_copy ? "" : ". For a copy beside the old groups, add --copy")};
 }
 
-bool IsMadeOf(const Survey& survey, const std::string& name, const LivingInstance& instance,
+bool IsMadeOf(const FleetSurvey& survey, const std::string& name, const LivingInstance& instance,
               const BackupToRestore& backup) {
   if (!backup.file || !backup.file->trouble.ok()) return false;
   const Origin origin{instance.key.epoch, backup.file->facts.checksum};
@@ -47,7 +47,8 @@ bool HasMostDirectories(const LivingInstance& instance) {
 }
 
 // Some founder of a restore has no directory yet, so the others wait for it.
-bool IsHalfRestored(const Survey& survey, const std::string& name, const LivingInstance& instance) {
+bool IsHalfRestored(const FleetSurvey& survey, const std::string& name,
+                    const LivingInstance& instance) {
   if (instance.hosts.empty()) return false;
   const MembersStatus& members = survey.groups.at(name).members;
   return IsRestored(members.founders) && !IsFounded(members) &&
@@ -56,7 +57,7 @@ bool IsHalfRestored(const Survey& survey, const std::string& name, const LivingI
 
 // Directories count that cannot run at the moment, since they may be newer than the backup. And a
 // replica that is at work may reach voters that this command does not.
-bool MayHaveMajority(const Survey& survey, const std::string& name,
+bool MayHaveMajority(const FleetSurvey& survey, const std::string& name,
                      const LivingInstance& instance) {
   const auto is_at_work = [&](const HostInfo* host) {
     return paxos::detail::IsAtWork(host->ReplicaOf(name)->verdict);
@@ -66,8 +67,8 @@ bool MayHaveMajority(const Survey& survey, const std::string& name,
 }
 
 // An earlier run of the same command may have made it of a replica.
-bool HasTakenPlaceOf(const Survey& survey, const std::string& name, const LivingInstance& instance,
-                     const BackupToRestore& backup) {
+bool HasTakenPlaceOf(const FleetSurvey& survey, const std::string& name,
+                     const LivingInstance& instance, const BackupToRestore& backup) {
   if (backup.is_named || !IsRestored(survey.groups.at(name).members.founders)) return false;
   return !backup.file || (backup.instance && backup.instance->epoch < instance.key.epoch &&
                           survey.known.HasEnded(name, *backup.instance));
@@ -75,7 +76,8 @@ bool HasTakenPlaceOf(const Survey& survey, const std::string& name, const Living
 
 // Those that were abandoned, or that a restore has ended which was then interrupted. None if any
 // has a successor.
-std::vector<LivingInstance> ReplacedInstancesOf(const Survey& survey, const std::string& name) {
+std::vector<LivingInstance> ReplacedInstancesOf(const FleetSurvey& survey,
+                                                const std::string& name) {
   std::vector<LivingInstance> replaced;
   const std::uint64_t last = LastEpochOf(survey, name);
   for (const auto& [key, record] : survey.known.InstancesOf(name))
@@ -84,7 +86,7 @@ std::vector<LivingInstance> ReplacedInstancesOf(const Survey& survey, const std:
   return replaced;
 }
 
-std::vector<std::string> HomesOf(const Survey& survey, const std::string& name) {
+std::vector<std::string> HomesOf(const FleetSurvey& survey, const std::string& name) {
   std::vector<LivingInstance> lost = LivingInstancesOf(survey, name);
   if (lost.empty()) lost = ReplacedInstancesOf(survey, name);
   std::vector<std::string> homes;
@@ -94,7 +96,7 @@ std::vector<std::string> HomesOf(const Survey& survey, const std::string& name) 
 }
 
 // Until it runs, a replica does not tell who its members are.
-Status CheckNoneStarts(const Survey& survey, const std::string& name) {
+Status CheckNoneStarts(const FleetSurvey& survey, const std::string& name) {
   for (const HostInfo& host : survey.hosts) {
     const ReplicaInfo* const replica = host.ReplicaOf(name);
     if (replica != nullptr && !replica->members && IsUnsettled(*replica))
@@ -105,7 +107,7 @@ Status CheckNoneStarts(const Survey& survey, const std::string& name) {
 
 class RestorePlanner {
  public:
-  RestorePlanner(const Survey& survey, const Restoration& wish, Placer placer)
+  RestorePlanner(const FleetSurvey& survey, const Restoration& wish, Placer placer)
       : survey_(survey), wish_(wish), placer_(std::move(placer)) {}
 
   Status Add(const std::string& name, const BackupToRestore& backup) {
@@ -180,7 +182,7 @@ class RestorePlanner {
     return Status::Ok();
   }
 
-  const Survey& survey_;
+  const FleetSurvey& survey_;
   const Restoration& wish_;
   Placer placer_;
   RestorePlan plan_;
@@ -188,7 +190,7 @@ class RestorePlanner {
 
 }  // namespace
 
-std::vector<Survivor> SurvivorsOf(const Survey& survey, const std::string& name) {
+std::vector<Survivor> SurvivorsOf(const FleetSurvey& survey, const std::string& name) {
   std::vector<LivingInstance> lost = LivingInstancesOf(survey, name);
   const bool was_interrupted = lost.empty();
   if (was_interrupted) lost = ReplacedInstancesOf(survey, name);
@@ -205,7 +207,7 @@ std::vector<Survivor> SurvivorsOf(const Survey& survey, const std::string& name)
   return survivors;
 }
 
-std::vector<std::string> LostGroupsWithSurvivors(const Survey& survey) {
+std::vector<std::string> LostGroupsWithSurvivors(const FleetSurvey& survey) {
   std::set<std::string> names;
   for (const auto& [name, instances] : survey.known.groups()) names.insert(name);
   for (const auto& [name, group] : survey.groups)
@@ -225,7 +227,7 @@ std::vector<std::string> LostGroupsWithSurvivors(const Survey& survey) {
   return {names.begin(), names.end()};
 }
 
-Result<std::uint64_t> EpochOfRestore(const Survey& survey, const std::string& name,
+Result<std::uint64_t> EpochOfRestore(const FleetSurvey& survey, const std::string& name,
                                      CommandIndex last_index, const Restoration& wish) {
   const std::uint64_t last =
       std::max(LastEpochOf(survey, name), last_index.value() / FirstOfEpoch(1));
@@ -240,7 +242,7 @@ Result<std::uint64_t> EpochOfRestore(const Survey& survey, const std::string& na
                            : "Leave out --epoch to take the time of day"));
 }
 
-Result<RestorePlan> PlanRestore(const Survey& survey,
+Result<RestorePlan> PlanRestore(const FleetSurvey& survey,
                                 const std::map<std::string, BackupToRestore>& backups,
                                 const Restoration& wish) {
   Result<Placer> placer = Placer::Make(survey, wish.hosts);

@@ -25,9 +25,9 @@ struct Survivor {
   InstanceKey instance{};
 };
 // Those with a replica, and after an interrupted restore those that have set theirs aside.
-std::vector<Survivor> SurvivorsOf(const Survey& survey, const std::string& name);
+std::vector<Survivor> SurvivorsOf(const FleetSurvey& survey, const std::string& name);
 // The groups that have no majority of directories, but a survivor.
-std::vector<std::string> LostGroupsWithSurvivors(const Survey& survey);
+std::vector<std::string> LostGroupsWithSurvivors(const FleetSurvey& survey);
 
 struct RestorePlan {
   // Those with an entry in `endings` have no origin yet, since their states are still to be chosen.
@@ -39,12 +39,12 @@ struct RestorePlan {
 };
 
 // `survey` knows the register of the backups too. kUnavailable says that a later survey may do.
-Result<RestorePlan> PlanRestore(const Survey& survey,
+Result<RestorePlan> PlanRestore(const FleetSurvey& survey,
                                 const std::map<std::string, BackupToRestore>& backups,
                                 const Restoration& wish);
 
 // In which a group begins whose state ends at `last_index`.
-Result<std::uint64_t> EpochOfRestore(const Survey& survey, const std::string& name,
+Result<std::uint64_t> EpochOfRestore(const FleetSurvey& survey, const std::string& name,
                                      CommandIndex last_index, const Restoration& wish);
 
 }  // namespace paxos::service::detail

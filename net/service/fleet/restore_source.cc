@@ -11,8 +11,8 @@
 
 namespace paxos::service::detail {
 
-RestoreSource::RestoreSource(const Surveyor& surveyor, const Survey& survey, std::uint64_t token,
-                             std::string group, const BackupToRestore& backup)
+RestoreSource::RestoreSource(const Surveyor& surveyor, const FleetSurvey& survey,
+                             std::uint64_t token, std::string group, const BackupToRestore& backup)
     : surveyor_(surveyor),
       survey_(survey),
       token_(token),

@@ -15,7 +15,7 @@ namespace paxos::service::detail {
 class RestoreSource {
  public:
   // `surveyor` and `survey` must outlive it. `token` is that of the claims on the hosts.
-  RestoreSource(const Surveyor& surveyor, const Survey& survey, std::uint64_t token,
+  RestoreSource(const Surveyor& surveyor, const FleetSurvey& survey, std::uint64_t token,
                 std::string group, const BackupToRestore& backup);
 
   // Goes by admin/newest_state.h, and logs what it takes and why. Without it, the backup is taken.
@@ -32,7 +32,7 @@ class RestoreSource {
   void WarnOfWhatIsPassedOver() const;
 
   const Surveyor& surveyor_;
-  const Survey& survey_;
+  const FleetSurvey& survey_;
   const std::uint64_t token_;
   const std::string group_;
   const BackupToRestore backup_;

@@ -81,7 +81,7 @@ void Search::OnAnswers(const Round& round, std::vector<HostAnswer> answers) {
     answers_[round[i].first] = std::move(answers[i]);
   }
   displaced_.clear();
-  const Survey so_far = Conclude();
+  const FleetSurvey so_far = Conclude();
   for (const auto& [name, group] : so_far.groups) {
     for (const MemberStatus& each : group.members.members)
       if (so_far.FindReplica(name, each.member.node) == nullptr) LookFor(each.member, name, so_far);
@@ -103,7 +103,7 @@ bool Search::IsStranger(const HostAnswer& answer, const MemberInfo& wanted) cons
 }
 
 // The replicas that are found may not run, or may have been left behind.
-void Search::LookForHomes(const std::string& group, const Survey& so_far) {
+void Search::LookForHomes(const std::string& group, const FleetSurvey& so_far) {
   for (const LivingInstance& instance : LivingInstancesOf(so_far, group)) {
     for (const auto& each : instance.record.homes) {
       const MemberInfo home{.name = each.first, .client_address = each.second.address};
@@ -117,7 +117,8 @@ void Search::LookForHomes(const std::string& group, const Survey& so_far) {
   }
 }
 
-void Search::LookFor(const MemberInfo& member, const std::string& group, const Survey& so_far) {
+void Search::LookFor(const MemberInfo& member, const std::string& group,
+                     const FleetSurvey& so_far) {
   const std::string& address = member.client_address;
   if (address.empty()) return;
   const bool is_new = asked_.emplace(address, group).second;
@@ -144,7 +145,7 @@ void Search::LookFor(const MemberInfo& member, const std::string& group, const S
 }
 
 // A host may have answered at two addresses.
-Survey Search::Conclude() const {
+FleetSurvey Search::Conclude() const {
   std::vector<HostInfo> hosts;
   for (const auto& [address, answer] : answers_) {
     const auto is_same = [&one = answer.host](const HostInfo& other) {

@@ -41,15 +41,15 @@ class Search {
   // Whom to ask next. Empty: the search is over.
   Round TakeRound();
   void OnAnswers(const Round& round, std::vector<HostAnswer> answers);
-  [[nodiscard]] Survey Conclude() const;
-  // For Survey::fleets.
+  [[nodiscard]] FleetSurvey Conclude() const;
+  // For FleetSurvey::fleets.
   [[nodiscard]] std::vector<Fleet> FindFleets() const;
 
  private:
   [[nodiscard]] bool IsStranger(const HostAnswer& answer, const MemberInfo& wanted) const;
   [[nodiscard]] Register MergeRegisters() const;
-  void LookForHomes(const std::string& group, const Survey& so_far);
-  void LookFor(const MemberInfo& member, const std::string& group, const Survey& so_far);
+  void LookForHomes(const std::string& group, const FleetSurvey& so_far);
+  void LookFor(const MemberInfo& member, const std::string& group, const FleetSurvey& so_far);
 
   const Register& also_;
   std::map<std::string, Wanted> wanted_;

@@ -19,7 +19,7 @@ constexpr std::size_t kHostsAskedAtOnce = 32;
 
 constexpr std::size_t kFetchedRegistersMax = 16;
 
-Status CheckSomeAnswer(const Survey& survey) {
+Status CheckSomeAnswer(const FleetSurvey& survey) {
   std::string troubles;
   ErrorCode code = ErrorCode::kTimeout;
   for (const HostInfo& host : survey.hosts) {
@@ -61,14 +61,14 @@ Result<std::unique_ptr<Surveyor>> Surveyor::Make(const ClientOptions& options) {
   return self;
 }
 
-Result<Survey> Surveyor::TakeUntil(const std::function<Status(const Survey&)>& accept,
-                                   int patiences) const {
+Result<FleetSurvey> Surveyor::TakeUntil(const std::function<Status(const FleetSurvey&)>& accept,
+                                        int patiences) const {
   if (IsLoopThread())
     return Status(ErrorCode::kInvalidArgument,
                   "an AdminClient waits, so call it on a thread of your own");
   const Instant began = net::Now();
   for (bool has_said = false;; std::this_thread::sleep_for(2 * kBetweenLooksAtGoal)) {
-    Result<Survey> survey = Take();
+    Result<FleetSurvey> survey = Take();
     const Status status = survey ? accept(*survey) : survey.error();
     if (status.ok()) return survey;
     const bool may_pass =
@@ -79,7 +79,7 @@ Result<Survey> Surveyor::TakeUntil(const std::function<Status(const Survey&)>& a
   }
 }
 
-Result<Survey> Surveyor::Take(const Register& also) const {
+Result<FleetSurvey> Surveyor::Take(const Register& also) const {
   Search search(given_, options_.cluster, also);
   for (Search::Round round; !(round = search.TakeRound()).empty();) {
     std::vector<HostAnswer> answers(round.size());
@@ -87,12 +87,13 @@ Result<Survey> Surveyor::Take(const Register& also) const {
                [&](std::size_t i) { answers[i] = Ask(round[i].first, round[i].second); });
     search.OnAnswers(round, std::move(answers));
   }
-  Survey survey = search.Conclude();
+  FleetSurvey survey = search.Conclude();
   if (Status some = CheckSomeAnswer(survey); !some.ok()) {
     const bool lacks_tls = some.code() == ErrorCode::kNotPermitted && options_.tls.empty();
     return lacks_tls ? some.Annotate("give the folder of user admin as the option tls") : some;
   }
   survey.fleets = search.FindFleets();
+  survey.one_fleet = CheckIsOneFleet(survey);
   return survey;
 }
 
@@ -129,7 +130,7 @@ Result<std::shared_ptr<const ToldRegister>> Surveyor::RegisterOf(HostLink& link,
   return fetched->told;
 }
 
-Status Surveyor::Publish(const Survey& survey, Register news) const {
+Status Surveyor::Publish(const FleetSurvey& survey, Register news) const {
   if (CheckHasNoTwins(survey).ok()) news.Merge(survey.known);
   std::vector<Status> outcomes(survey.hosts.size());
   InParallel("q-admin", kHostsAskedAtOnce, survey.hosts.size(), [&](std::size_t i) {
@@ -142,7 +143,7 @@ Status Surveyor::Publish(const Survey& survey, Register news) const {
   return failed != outcomes.end() ? *failed : Status::Ok();
 }
 
-void Surveyor::Share(const Survey& survey) const {
+void Surveyor::Share(const FleetSurvey& survey) const {
   if (!CheckHasNoTwins(survey).ok()) return;
   const std::uint64_t digest = DigestOfRegister(Encode(survey.known));
   InParallel("q-admin", kHostsAskedAtOnce, survey.hosts.size(), [&](std::size_t i) {
@@ -203,7 +204,7 @@ Result<ClientOptions> Surveyor::OptionsOf(const Survey& survey, const std::strin
   std::string others;
   for (const HostInfo& host : survey.hosts) {
     const ReplicaInfo* const replica = host.is_retired ? nullptr : host.ReplicaOf(group);
-    if (replica != nullptr && !survey.known.HasEnded(group, replica->instance))
+    if (replica != nullptr && !replica->has_ended)
       (replica->verdict.is_ready ? ready : others) += "," + host.address;
   }
   if (survey.groups.contains(group) && !(ready + others).empty())

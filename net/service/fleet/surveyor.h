@@ -27,16 +27,16 @@ class Surveyor {
 
   // Takes surveys for as long as nobody answers, or `accept` says kUnavailable, but at most for so
   // many times the patience.
-  Result<Survey> TakeUntil(const std::function<Status(const Survey&)>& accept,
-                           int patiences = 1) const;
+  Result<FleetSurvey> TakeUntil(const std::function<Status(const FleetSurvey&)>& accept,
+                                int patiences = 1) const;
   // One survey, as if some host's register had `also`.
-  [[nodiscard]] Result<Survey> Take(const Register& also = {}) const;
+  [[nodiscard]] Result<FleetSurvey> Take(const Register& also = {}) const;
 
   // Makes `news` durable on each host that keeps a register, and joins the hosts as Share does.
-  Status Publish(const Survey& survey, Register news) const;
+  Status Publish(const FleetSurvey& survey, Register news) const;
   // Tells the hosts what the others know, which makes them one fleet for good. So a command first
   // calls CheckIsOneFleet. With twins it does nothing. Whom it misses hears it from the others.
-  void Share(const Survey& survey) const;
+  void Share(const FleetSurvey& survey) const;
 
   // `servers`: addresses for clients, with commas.
   [[nodiscard]] ClientOptions OptionsOf(const std::string& group, const std::string& servers) const;

@@ -21,13 +21,16 @@ class FleetTest : public HostTest {
   }
   ~FleetTest() override { hosts_.clear(); }
 
-  std::unique_ptr<AdminClient> Admin(Duration patience = kPatience) {
+  ClientOptions OptionsOfAdmin(Duration patience = kPatience) {
     std::string servers;
     for (const auto& [name, host] : hosts_) servers += "," + ClientAddress(name);
-    return *AdminClient::Make({.servers = servers.substr(1),
-                               .tls = Certify("", Holder::kUser, kAdminUser),
-                               .timeout = patience,
-                               .log = lines_.log()});
+    return {.servers = servers.substr(1),
+            .tls = Certify("", Holder::kUser, kAdminUser),
+            .timeout = patience,
+            .log = lines_.log()};
+  }
+  std::unique_ptr<AdminClient> Admin(Duration patience = kPatience) {
+    return *AdminClient::Make(OptionsOfAdmin(patience));
   }
   void Create(const AdminClient::Names& groups, const std::string& hosts) {
     Placement placement{.replicas = hosts.size()};

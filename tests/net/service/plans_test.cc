@@ -34,7 +34,7 @@ class PlansTest : public testing::Test {
     }
     return all;
   }
-  [[nodiscard]] Survey Look() const { return detail::SurveyOf(Hosts()); }
+  [[nodiscard]] detail::FleetSurvey Look() const { return detail::SurveyOf(Hosts()); }
 
   // Each plan is broken off somewhere. Returns the number of moves.
   std::size_t Follow(const std::function<Result<Moves>()>& plan) {
@@ -105,7 +105,7 @@ TEST_F(PlansTest, ADrainIsNotDoneWhileGroupsAreHidden) {
 TEST_F(PlansTest, FoundsNoGroupThatSilentHostsMayHave) {
   std::vector<HostInfo> hosts = Hosts();
   hosts[4] = {.trouble = {ErrorCode::kUnavailable, "down"}};
-  const Survey survey = detail::SurveyOf(hosts);
+  const detail::FleetSurvey survey = detail::SurveyOf(hosts);
   EXPECT_FALSE(detail::PlanCreation(survey, {"x"}, {}));
   EXPECT_FALSE(detail::PlanCreation(survey, {"x"}, {{"a"}, 1}));
   EXPECT_FALSE(detail::PlanCreation(survey, {"x"}, {{"a", "b", "c"}}));

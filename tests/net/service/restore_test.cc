@@ -27,6 +27,10 @@ class RestoreTest : public FleetTest {
   std::string Backups() const { return folder_ / "backups"; }
   std::string DataOf(char host) const { return folder_ / (std::string("host-") + host); }
   void BackUp() { ASSERT_EQ(Admin()->BackUp(Backups()).status, Status::Ok()); }
+  detail::FleetSurvey SurveyInFull() {
+    const auto is_any = [](const Survey& /*survey*/) { return Status::Ok(); };
+    return *(*detail::Surveyor::Make(OptionsOfAdmin()))->TakeUntil(is_any);
+  }
   // `part` of each one's directory is lost.
   void Lose(const std::string& hosts, const std::string& part = "") {
     for (const char host : hosts) StopHost(host);
@@ -97,7 +101,7 @@ class RestoreTest : public FleetTest {
   }
   // What a restore has done once it has ended the old instance.
   void EndAsReplaced(const std::string& group) {
-    const Survey survey = *Admin()->TakeSurvey();
+    const detail::FleetSurvey survey = SurveyInFull();
     detail::Register news;
     for (auto [key, record] : survey.known.InstancesOf(group)) {
       record.fate = detail::Fate::kReplaced;
@@ -295,7 +299,7 @@ TEST_F(TwoFleetsTest, AMergeRetiresNoHostThatIsInUse) {
 
 TEST_F(TwoFleetsTest, AnInterruptedFirstCreateCanBeRunAgain) {
   EXPECT_EQ(MessageOf(Admin()->Create({"one", "two"})), "no error");
-  EXPECT_TRUE(Admin()->TakeSurvey()->fleets.empty());
+  EXPECT_TRUE(Admin()->TakeSurvey()->one_fleet.ok());
 }
 
 TEST_F(TwoFleetsTest, OnlyItsOwnFleetHearsThatATwinIsDeleted) {
@@ -303,7 +307,7 @@ TEST_F(TwoFleetsTest, OnlyItsOwnFleetHearsThatATwinIsDeleted) {
   EXPECT_TRUE(Says(MessageOf(Admin()->MergeFleets()), "twins"));
   const std::string twin = ShortText(AdminAt("c")->TakeSurvey()->groups.at("one").instance);
   EXPECT_EQ(*Admin()->Delete({"one"}, twin), Names{"one"});
-  EXPECT_EQ(Admin()->TakeSurvey()->fleets.size(), 2U);
+  EXPECT_EQ(SurveyInFull().fleets.size(), 2U);
   EXPECT_EQ(CountAt("ab", "one"), "1");
 }
 
@@ -316,7 +320,7 @@ TEST_F(TwoFleetsTest, AHostOfTheOtherAtAMembersAddressIsLeftOut) {
   hosts_['b'] = *Host::Open(options);
   ASSERT_EQ(MessageOf(AdminAt("bc")->Move({"two", "", "z"})), "no error");
   const Survey survey = *AdminAt("a")->TakeSurvey();
-  EXPECT_TRUE(survey.fleets.empty() && !survey.groups.contains("two"));
+  EXPECT_TRUE(survey.one_fleet.ok() && !survey.groups.contains("two"));
   EXPECT_TRUE(Says(survey.FindHost("b")->trouble.message(), "z of another fleet"));
 }
 
@@ -686,7 +690,7 @@ TEST_F(RestoreTest, ANameThatNoHostHasSeenIsRetiredOnlyOnRequest) {
   ASSERT_TRUE((*Client::Make(shop))->Ask("sum").get());
   EXPECT_TRUE(Says(MessageOf(Admin()->RetireUser("shpo")), "no host has seen a user shpo"));
   EXPECT_TRUE(Says(MessageOf(Admin()->RetireHost("shop")), "no host has seen a host shop"));
-  EXPECT_EQ(Admin()->TakeSurvey()->known.OnlyRetired(), detail::Register{});
+  EXPECT_EQ(SurveyInFull().known.OnlyRetired(), detail::Register{});
   EXPECT_EQ(MessageOf(Admin()->RetireUser("shop")), "no error");
   EXPECT_EQ(MessageOf(Admin()->RetireUser("idle", AdminClient::IfUnknown::kRetire)), "no error");
   EXPECT_EQ(MessageOf(Admin()->RetireUser("idle")), "no error");
@@ -739,7 +743,7 @@ TEST_F(RestoreTest, AHostTakesNoRegisterFromAHostOfAnotherFleet) {
   const auto told = detail::HostLink(ClientAddress('a'), nullptr, kPatience)
                         .Exchange(foreign, {.is_from_host = true});
   EXPECT_EQ(told.error().code(), ErrorCode::kForeign);
-  EXPECT_EQ(Admin()->TakeSurvey()->known.InstancesOf("one").size(), 1U);
+  EXPECT_EQ(SurveyInFull().known.InstancesOf("one").size(), 1U);
 }
 
 TEST_F(RestoreTest, ADamagedRegisterIsKeptAndFilledAgain) {
@@ -766,7 +770,7 @@ TEST_F(RestoreTest, TenThousandNamesFitAndAFullRegisterRefusesNewOnes) {
   ASSERT_EQ(MessageOf(fill(0, 10'000)), "no error");
   StopHost('a');
   HostOf('a');
-  EXPECT_EQ(Admin()->TakeSurvey()->known.groups().size(), 10'001U);
+  EXPECT_EQ(SurveyInFull().known.groups().size(), 10'001U);
   EXPECT_EQ(MessageOf(Admin()->Create({"two"}, {.replicas = 1})), "no error");
   ASSERT_EQ(MessageOf(fill(10'000, 18'000)), "no error");
   EXPECT_TRUE(Says(MessageOf(Admin()->Create({"three"}, {.replicas = 1})), "register is full"));
