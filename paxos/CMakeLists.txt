@@ -1,2 +1,2 @@
-# The core: pure, so its only link is the formatting library.
+# The core is pure, and uses no library. It brings fmt for all the libraries that build on it.
 quorate_library(paxos FRONT machine result status version LINK fmt::fmt)

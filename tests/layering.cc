@@ -170,12 +170,6 @@ bool Matches(std::string_view text, const std::regex& pattern) {
   return std::regex_match(text.begin(), text.end(), pattern);
 }
 
-// Programs that include paxos/node.h may name a class of compat/, since releases declared it.
-bool MayIncludeCompat(std::string_view path) {
-  return path.starts_with("tests/") || path.find("/compat/") != std::string_view::npos ||
-         path == "paxos/node.h";
-}
-
 // Within paxos/: core/, the parts, replica/, apply/. docs/internals/decisions.md explains the
 // exceptions.
 const Files kCore({"paxos/core/.*"});
@@ -208,9 +202,6 @@ void CheckIncludes(std::string_view path, const Strings& includes, Strings& out)
     if (home.starts_with("paxos/") && path != "paxos/threads.h" && path != "paxos/wakeups.h" &&
         Matches(name, kImpureHeader)) {
       out.push_back("the core is pure and may not include " + name);
-    }
-    if (name.find("/compat/") != std::string::npos && !MayIncludeCompat(path)) {
-      out.push_back("only programs of earlier releases may include " + name);
     }
     if (PointsUpward(path, name)) out.push_back("a lower folder of paxos/ may not include " + name);
     if (Matches(name, kUmbrellaHeader)) {

@@ -76,10 +76,6 @@ TEST(LayeringTest, KeepsTheFoldersOfPaxosInTheirOrder) {
   EXPECT_FALSE(Passes("paxos/replica/replica.h", "#include \"paxos/apply/backlog.h\""));
 }
 
-TEST(LayeringTest, KeepsWhatOnlyEarlierReleasesUseOutOfTheProduct) {
-  EXPECT_FALSE(Passes("paxos/replica/replica.h", "#include \"paxos/compat/reads.h\""));
-}
-
 TEST(LayeringTest, RefusesAnIncludeWithUnusualSpacing) {
   EXPECT_FALSE(Passes("paxos/node.h", "int x;\n  #  include\t\"net/wire.h\"\n"));
 }

@@ -54,7 +54,6 @@ inline constexpr std::uint32_t kOriginsClientLevel = detail::ClientLevelFor(kOri
 inline constexpr std::uint32_t kKeysClientLevel = detail::ClientLevelFor(kKeysLevel);
 inline constexpr std::uint32_t kHoldersClientLevel = detail::ClientLevelFor(kHoldersLevel);
 inline constexpr std::uint32_t kVerdictClientLevel = 10;
-inline constexpr std::uint32_t kTiesClientLevel = 10;
 inline constexpr std::uint32_t kTakeoversClientLevel = detail::ClientLevelFor(kTakeoversLevel);
 inline constexpr std::uint32_t kReasonsClientLevel = 11;
 // The highest client level that this version understands.
