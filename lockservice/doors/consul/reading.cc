@@ -51,7 +51,7 @@ paxos::CommandIndex IndexOf(const Call& call, const KeyLook& look) {
   if (look.IsLost() || (look.IsHeld() && !look.HasClaim())) return call.feed().applied;
   const leasing::HoldEnds::Last ends = call.gateway().LastEndsOf(look.name);
   if (look.entry) return std::max(ends.any, look.entry->modify_index);
-  return std::max({ends.any, ends.keyless, leasing::HoldEnds::ForgottenAt(call.feed())});
+  return std::max({ends.any, ends.cleared, leasing::HoldEnds::ForgottenAt(call.feed())});
 }
 
 void ShowEntry(const Call& call, const std::optional<Entry>& entry, paxos::CommandIndex index) {

@@ -49,7 +49,7 @@ void HoldEnds::Hear(const KeyFeed& feed, const Event& event) {
   const paxos::CommandIndex index = event.position.index;
   const std::size_t hash = std::hash<std::string>{}(event.name);
   Last last = Find(hash);
-  if (event.change != Change::kCleared) last.any = index;
+  (event.change == Change::kCleared ? last.cleared : last.any) = index;
 
   const auto changes = feed.history.ForWatchers({});
   const auto first =

@@ -24,8 +24,11 @@ class HoldEnds {
   // An index of 0: none is known.
   struct Last {
     paxos::CommandIndex any{};      // or the key of that name was deleted
-    paxos::CommandIndex keyless{};  // no flat key has ended with it; or a lock-delay has ended
-    Revision revision{};            // the newest one before `keyless`
+    paxos::CommandIndex cleared{};  // a lock-delay or min-hold has ended
+    // No flat key has ended with it; or a lock-delay has ended. A server that has forgotten the
+    // keys' changes of that time does not know it.
+    paxos::CommandIndex keyless{};
+    Revision revision{};  // the newest one before `keyless`
   };
 
   Last Of(const KeyFeed& feed, const std::string& lock);

@@ -114,6 +114,18 @@ TEST_F(ConsulDoorTest, ADestroyedSessionLooksEndedAtOnceAndItsLocksGetTheLockDel
   EXPECT_TRUE(ViewOf("a").is_free && ViewOf("b").is_free);
 }
 
+// Another server may have been asked at once, and the client may come from there.
+TEST_F(ConsulDoorTest, TheIndexOfAnAbsentKeyCountsTheEndOfALockDelayHoweverLateItIsAsked) {
+  LockTable small({.key_events_max = 2});
+  gateway_.table.Swap(small);
+  Put("a?acquire=" + Create(R"({"TTL":"10s","LockDelay":"5s","Behavior":"delete"})"));
+  Pass(seconds{14});
+  const std::uint64_t in_delay = std::stoull(IndexOf(Get()));
+  Pass(seconds{6});
+  for (int i = 0; i < 9; ++i) Put("b", "anything");
+  EXPECT_GT(std::stoull(IndexOf(Get())), in_delay);
+}
+
 TEST_F(ConsulDoorTest, ARecursiveDeleteRightAfterADestroyKeepsTheLockDelay) {
   Destroy(Holder());
   const auto& deletion = Send("DELETE", "/v1/kv/a?recurse");
