@@ -70,8 +70,10 @@ struct Execute {
     if (names_none && detail::RulesAt(call.levels).breaks_all_workers)  // [U1]
       readers = detail::WorkersAt(table.values.keys(), breaking.name);
     readers.erase(breaking.token);
-    if (!breaking.at_once && detail::RulesAt(call.levels).denies_endless_breaks &&  // [U1]
-        HitsEndlessLease(table, breaking, readers))
+    // [U1] No server of 0.6 takes part in a log with an opening, however low its core level is.
+    const bool denies_endless = detail::RulesAt(call.levels).denies_endless_breaks ||
+                                table.locks.opening_token() != Token{};
+    if (!breaking.at_once && denies_endless && HitsEndlessLease(table, breaking, readers))
       return table.locks.Deny(Denial::kBusy, breaking.name);
     table.leases.BeforeBreak(breaking);
     OperationReply reply = table.locks.Apply(breaking);

@@ -75,7 +75,7 @@ std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
     };
     if (is_refused) {
       reply = Deny(Denial::kWriteLocked, breaking->name);
-    } else if (!breaking->at_once && now_.levels.core >= 11 &&
+    } else if (!breaking->at_once && (now_.levels.core >= 11 || opening_ != Token{}) &&
                std::ranges::any_of(HitBy(*breaking), is_endless)) {
       reply = Deny(Denial::kBusy, breaking->name);  // S19
     } else {

@@ -27,6 +27,18 @@ TEST(OpeningTest, S24_TokensGoOnFromItAndPassTheEndOfAnEpoch) {
   EXPECT_FALSE(log.locks().Read({.at = Revision{kFirst - 1}}).has_value());
 }
 
+TEST(OpeningTest, S19_APlainBreakIsDeniedForAnEndlessLeaseWhileAFounderIsMissing) {
+  LockLog log;
+  log.OpenAt(CommandIndex{kFirst});
+  log.RaiseLevel(kLockTableFloor);  // the core level waits for all founders
+  const paxos::SessionId session = log.Open();
+  log.Call(session, LeaseCall{{Door::kRedis}, OpenLease{kEndless, "", Take{{{"x"}}}}});
+  log.Call(session, Break{"x", "why"});
+  EXPECT_FALSE(log.Ask<LeaseView>(DescribeLease{"x"}).is_free);
+  log.Call(session, Break{.name = "x", .reason = "why", .at_once = true});
+  EXPECT_TRUE(log.Ask<LeaseView>(DescribeLease{"x"}).is_free);
+}
+
 TEST(OpeningTest, U1_ItsTokenComesBeforeASnapshotOfAnyLayout) {
   const std::string token = "\xfe\xff\xff\xff\xff\xff\xbf\x03";
   const std::string fixture = std::string("\x80\0\0", 3) + token + token + '\0';
