@@ -265,6 +265,20 @@ void Server::Reply(const Asker& asker, ResponseBody body) {
 
 // ---- what it is like ------------------------------------------------------------------------
 
+namespace {
+
+// [N1] ". Start these: n2, n3", while the founders have not all met. Empty if none is missing.
+std::string AskForFounders(const paxos::MembersStatus& all) {
+  std::string missing;
+  for (const paxos::MemberStatus& each : all.members) {
+    if (all.levels.core < paxos::kMembersLevel && !each.levels && each.member.node != all.node)
+      missing += (missing.empty() ? ". Start these: " : ", ") + TitleOf(each.member);
+  }
+  return missing;
+}
+
+}  // namespace
+
 // [U1] A new or restored log begins below the floor, and its leader raises it at once. Only a
 // leader of release 0.6 waits for all members.
 paxos::Status Server::CheckFloor() const {
@@ -273,7 +287,8 @@ paxos::Status Server::CheckFloor() const {
   // [S24] A first call would take the opening's place, and tokens would begin at 1.
   if (applied() == paxos::CommandIndex{} && options_.may_have_older_founders &&
       levels.core < paxos::kMembersLevel)
-    return {ErrorCode::kUnavailable, "its cluster file is of 0.6, so it waits for all founders"};
+    return {ErrorCode::kUnavailable, "its cluster file is of 0.6, so it waits for all founders" +
+                                         AskForFounders(node().members(now_))};
   const bool is_low = levels.machine < kLockTableFloor;
   if (!is_low && !AwaitsOpening()) return paxos::Status::Ok();
   const paxos::MembersStatus all = node().members(now_);
@@ -298,9 +313,18 @@ std::string Server::WhyItWaits() const {
 void Server::AddWait(paxos::NodeStatus& status) const {
   using enum paxos::VerdictCause;
   const std::string why = WhyItWaits();
-  if (why.empty()) return;
-  const bool is_upgrade = CheckFloor().reason() == paxos::ErrorReason::kOldServers;
-  paxos::detail::AddWait(status, why, is_upgrade ? kUpgrade : kFounding);
+  if (!why.empty()) {
+    const bool is_upgrade = CheckFloor().reason() == paxos::ErrorReason::kOldServers;
+    return paxos::detail::AddWait(status, why, is_upgrade ? kUpgrade : kFounding);
+  }
+  if (!status.verdict.is_ready) return;
+  const std::string missing = AskForFounders(node().members(now_));
+  if (missing.empty()) return;
+  paxos::detail::AddWarning(
+      status, kFounding,
+      "backups, snapshots and changes of members wait until all servers have run together" +
+          missing,
+      "");
 }
 
 paxos::NodeStatus Server::WholeStatusAt(paxos::Instant now) const {

@@ -31,7 +31,7 @@ ComparisonAnswer AnswerComparison(Node& node, const ComparisonRequest& request) 
     return answer;
   }
   if (IsBeingUpgraded(replica))
-    return {.obstacle = "states can be compared only once all servers have been upgraded"};
+    return {.obstacle = "states can be compared once all servers have run this version together"};
   answer.since = request.since != Slot{} ? request.since : replica.proposer().leading()->next_slot;
   if (const RefusedSnapshot& refused = node.refused_snapshot(); refused.mark >= answer.since)
     return {.obstacle = refused.why.message(), .is_final = true};

@@ -102,8 +102,8 @@ Backups::Answers Backups::TakeAnswers(Instant now) {
     }
     if (is_possible || now - each.since < kUpgradeTime) return false;
     Refuse(each.from,
-           "not all servers of the cluster have run a version that keeps snapshots: upgrade them "
-           "first");
+           "a backup can be taken once all servers have run this version together: start or "
+           "upgrade the others");
     return true;
   });
   if (!waiting_.empty()) calls_.node().AskForSnapshot();  // the last one was too old
