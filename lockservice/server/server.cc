@@ -221,11 +221,40 @@ void Server::On(const Asker& asker, CallRequest&& call) {
   OnValidCall(now_, asker, std::move(encoded), detail::BurdenOf(call.operation));
 }
 
+namespace {
+
+// Of a recipe's contenders, only the table knows whom a break without a token hits.
+bool BreaksEndlessLease(const LockTable& locks, const paxos::SessionCall& call) {
+  const auto operation = paxos::Decode<Operation>(call.payload);
+  const Break* breaking = operation ? std::get_if<Break>(&*operation) : nullptr;
+  if (breaking == nullptr || breaking->at_once) return false;
+  const auto lock = std::get<LockDetail>(locks.Answer(DescribeLock{breaking->name}));
+  return std::ranges::any_of(lock.holds, [&](const HoldView& hold) {
+    const bool is_meant =
+        breaking->token == Token{} ? !IsOfRecipe(hold.mode) : breaking->token == hold.holder.token;
+    const auto view =
+        std::get<LeaseView>(locks.Answer(DescribeLease{.lease = hold.holder.session}));
+    return is_meant && view.lease && view.lease->ttl == kEndless;
+  });
+}
+
+}  // namespace
+
 void Server::OnValidCall(Instant now, const Asker& asker, paxos::SessionCall&& call,
                          detail::Burden burden) {
   using detail::Burden;
   now_ = now;
   OpenLogIfEmpty(now);
+  // [S19] The table denies it only from a core level on, which a log of 0.6 does not reach while a
+  // member is down.
+  const bool is_opened = options_.first_index && !options_.may_have_older_founders;
+  if (!is_opened && node().replica().learner().position().levels.core < paxos::kTermsLevel &&
+      calls_.IsLeading() && BreaksEndlessLease(locks_, call)) {
+    return calls_.Refuse(
+        now_, asker, std::move(call),
+        {"a holder has no TTL, and would go on trusting the lock; break it at once "
+         "if that holder is dead"});
+  }
   paxos::SessionCommand command = std::move(call);
   if (burden == Burden::kAdds && !HasRoomFor(command))
     return calls_.Refuse(now_, asker, std::get<paxos::SessionCall>(std::move(command)),
@@ -320,11 +349,13 @@ void Server::AddWait(paxos::NodeStatus& status) const {
   if (!status.verdict.is_ready) return;
   const std::string missing = AskForFounders(node().members(now_));
   if (missing.empty()) return;
-  paxos::detail::AddWarning(
-      status, kFounding,
-      "backups, snapshots and changes of members wait until all servers have run together" +
-          missing,
-      "");
+  const bool has_snapshots =
+      node().replica().learner().position().levels.core >= paxos::kSnapshotLevel;
+  paxos::detail::AddWarning(status, kFounding,
+                            std::string(has_snapshots ? "" : "backups, snapshots and ") +
+                                "changes of members wait until all servers have run together" +
+                                missing,
+                            "");
 }
 
 paxos::NodeStatus Server::WholeStatusAt(paxos::Instant now) const {

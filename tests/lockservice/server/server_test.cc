@@ -251,6 +251,21 @@ TEST(RefuseMalformedTest, S19_AMaxHoldNeedsALeaseThatIsKnownToHaveATtl) {
   EXPECT_FALSE(is_refused(OpenLease{kEndless, "", Take{.claims = {{"door"}}}}));
 }
 
+TEST_F(ServerTest, S19_APlainBreakOfAnEndlessLeaseIsRefusedAlsoOnALogOfRelease06) {
+  ServerOptions options = Options();
+  options.replica.levels = {paxos::kCoreFloor, kLockTableFloor};
+  StartServer(options);
+  Lead();
+  Pass(seconds{1});
+  const SessionId session = OpenSession(kAnn);
+  const LeaseCall open{{Door::kRedis}, OpenLease{kEndless, "", Take{.claims = {{"door"}}}}};
+  ASSERT_TRUE(std::holds_alternative<Leased>(ReplyOf(Ask(kAnn, CallRequest{session, 1, 1, open}))));
+  ResponseTo<Refused>(Ask(kAnn, CallRequest{session, 2, 1, Break{"door", "why"}}));
+  const Break at_once{.name = "door", .reason = "why", .at_once = true};
+  EXPECT_TRUE(
+      std::holds_alternative<Released>(ReplyOf(Ask(kAnn, CallRequest{session, 3, 1, at_once}))));
+}
+
 TEST_F(ServerTest, RefusesWhatNoHonestClientSendsWithoutProposingIt) {
   const SessionId session = OpenSession(kAnn);
   const paxos::CommandIndex before = server->applied();
