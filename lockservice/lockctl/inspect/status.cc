@@ -227,10 +227,19 @@ int JudgeStatus(std::span<const std::unique_ptr<Probe>> probes) {
       return Fail(ExitCode::kUnreachable, std::string("no server answers") + kWithoutMajority);
     return Fail(ExitCode::kNotPermitted, "not permitted: no server admits this client");
   }
-  if (std::ranges::none_of(probes, &Probe::has_leader))
-    return Fail(ExitCode::kTryLater,
-                std::string("none of these servers leads or knows a leader") + kWithoutMajority);
-  return 0;
+  if (std::ranges::any_of(probes, &Probe::has_leader)) return 0;
+  // Older servers may be serving, so a salvage would be wrong.
+  const bool is_amid_upgrade = std::ranges::any_of(probes, [](const auto& probe) {
+    const StatusResult* status = probe->status();
+    return status != nullptr && status->verdict &&
+           status->verdict->Has(paxos::VerdictCause::kUpgrade);
+  });
+  return Fail(
+      ExitCode::kTryLater,
+      std::string("none of these servers leads or knows a leader") +
+          (is_amid_upgrade ? ", since other servers run a version that is too old for them. "
+                             "See their verdicts"
+                           : kWithoutMajority));
 }
 
 int ShowStatus(const Settings& settings, StatusScope scope, bool is_long) {

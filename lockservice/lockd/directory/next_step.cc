@@ -156,6 +156,11 @@ class Adviser {
       return JoinAnew();
     }
     if (diagnosis_.cluster && HasNoLeader()) {
+      if (verdict_ && verdict_->Has(paxos::VerdictCause::kUpgrade)) {
+        Say("This server runs, but others run a version that is too old for it. They may be "
+            "serving.");
+        return ExitCode::kTryLater;
+      }
       Say("This server runs, but its cluster does not serve. Start the members that are down.");
       SayHowToSalvage(directory());
       return ExitCode::kTryLater;

@@ -178,6 +178,10 @@ def refuse_each_other(old: str, new: str, folder: str) -> None:
             with both_sides_say_why(cluster, ["n1"], ["n2", "n3"]):
                 cluster.start("n1", new)
             expect_work("n1 runs this build beside an old majority")
+            cluster.listed = NAMES
+            status = cluster.ask(new, "status")
+            assert "too old" in status.stderr and "salvage" not in status.stderr, status
+            cluster.listed = ["n2", "n3"]
             cluster.start("n1", old)
             cluster.stop("n3")
             expect_work("n1 went back, and is needed for a majority")
