@@ -230,6 +230,7 @@ void CheckWords(std::string_view path, std::string_view code, Strings& out) {
 }
 
 // The layouts of snapshots are numbered by levels too, but depend on the state and not on the log.
+// NOLINTNEXTLINE(bugprone-throwing-static-initialization): a test program may end for that
 const Files kUnderNamedRules =
     Files({"lockservice/objects/.*"})
         .Except({"lockservice/objects/rules\\.h", "lockservice/objects/levels\\.h",

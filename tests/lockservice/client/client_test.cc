@@ -273,6 +273,7 @@ TEST_F(SlowEnsureTest, S16_GoesOnAfterASlowAnswerOrTwo) {
 // A number from a configuration file, say.
 TEST_F(ClientTest, AnAcquireThatNeitherTriesNorWaitsIsRefused) {
   OpenSession();
+  // NOLINTNEXTLINE(bugprone-invalid-enum-default-initialization): that is the question
   const CallId call = client.Acquire(now, {.name = "door", .mode = Queueing{}});
   Take();
   EXPECT_EQ(FailureOf(call), CallFailure::kRefused);

@@ -11,6 +11,7 @@ namespace {
 using paxos::ChangeState;
 using paxos::NodeId;
 
+// NOLINTNEXTLINE(bugprone-throwing-static-initialization): a test program may end for that
 const ChangeMembersRequest kAddN4{paxos::AddMember{{NodeId(4), "n4", "host4:1", "host4:2"}}};
 
 class ServerMembersTest : public ServerFixture {

@@ -32,6 +32,7 @@ Command Call(std::uint64_t seq, const lockservice::Operation& operation) {
   return paxos::EncodeCommand(paxos::SessionCall{kSession, seq, 1, paxos::Encode(operation), {}});
 }
 
+// NOLINTNEXTLINE(bugprone-throwing-static-initialization): a test program may end for that
 const Acquire kAcquire{"a", OwnerId{1}, Queueing::kTry, ""};
 const Release kRelease{"a", OwnerId{1}, Token{1}};
 
