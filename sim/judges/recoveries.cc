@@ -107,7 +107,10 @@ void RecoveryJudge::CheckPromises(NodeId node, const Recovery& recovery) const {
     PAXOS_CHECK("N2", recovery.promises.contains(voter), node, voter, recovery.ballot);
   for (const auto& [slot, report] : HighestReports(recovery)) {
     const std::optional<Configuration> change = ConfigurationOf(*report.entry);
-    if (!change || slot <= host(node).replica()->learner().prefix()) continue;
+    const Learner& learned = host(node).replica()->learner();
+    // [V1] A void change never comes into force, so its voters have decided nothing.
+    const bool is_void = report.entry->first_ballot < learned.position().last_first_ballot;
+    if (!change || is_void || slot <= learned.prefix()) continue;
     for (const MemberInfo& member : change->members) {
       PAXOS_CHECK("N2",
                   member.role != MemberRole::kVoter || recovery.promises.contains(member.node),
