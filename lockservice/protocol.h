@@ -226,8 +226,8 @@ struct StatusResult {
   paxos::LogTime log_time{};
   std::uint64_t sessions = 0;
   std::uint64_t connections = 0;
-  std::uint64_t log_bytes_max = 0;  // 0: not said
-  paxos::Slot snapshot{};           // the state behind it is saved; 0: none is
+  std::uint64_t log_bytes_max = 0;
+  paxos::Slot snapshot{};  // the state behind it is saved; 0: none is
   bool has_details =
       true;  // false: the client may not administer, so `promised` and all behind it are 0
   std::string http_url{};  // "http://10.0.0.1:7280"; empty: it has no such door. It is no detail
@@ -289,14 +289,10 @@ void serialize(Archive& ar, StatusResult& r, unsigned version) {
       paxos::Named("promised", r.promised) & paxos::Named("chosen_prefix", r.chosen_prefix) &
       paxos::Named("applied", r.applied) & paxos::Named("durable", r.durable) &
       paxos::Named("log_bytes", r.log_bytes) & paxos::Named("log_time", r.log_time) &
-      paxos::Named("sessions", r.sessions) & paxos::Named("connections", r.connections);
-  if (version >= VersionFor(1))
-    ar& paxos::Named("log_bytes_max", r.log_bytes_max) & paxos::Named("snapshot", r.snapshot);
-  if (version >= VersionFor(3)) ar& paxos::Named("has_details", r.has_details);
-  if (version >= VersionFor(kKeysClientLevel)) ar& paxos::Named("http_url", r.http_url);
-  if (version >= VersionFor(kHoldersClientLevel))
-    ar& paxos::Named("redis_address", r.redis_address);
-  if (version >= VersionFor(kVerdictClientLevel)) ar& paxos::Named("verdict", r.verdict);
+      paxos::Named("sessions", r.sessions) & paxos::Named("connections", r.connections) &
+      paxos::Named("log_bytes_max", r.log_bytes_max) & paxos::Named("snapshot", r.snapshot) &
+      paxos::Named("has_details", r.has_details) & paxos::Named("http_url", r.http_url) &
+      paxos::Named("redis_address", r.redis_address) & paxos::Named("verdict", r.verdict);
   paxos::detail::SerializeFields(ar, r.whole, version);
 }
 PAXOS_SERIALIZE(MembersResult, cluster, members, has_details);

@@ -62,7 +62,7 @@ std::string WhyNot(const Caller& caller, const Need& need) {
 }
 
 // An administrator may name another tenant in order to remove what clients have left: a lease of
-// any door, or keys. Consul's own tools end the sessions of other users too.
+// any door, or keys.
 std::optional<Demand> DemandOfRemoval(const Caller& caller, const Operation& operation) {
   const auto* call = std::get_if<LeaseCall>(&operation);
   const auto* opaque = call != nullptr ? std::get_if<detail::OpaqueAction>(&call->action) : nullptr;
@@ -71,8 +71,7 @@ std::optional<Demand> DemandOfRemoval(const Caller& caller, const Operation& ope
 
   const Need administers{Right::kAdminister, Reach::kSome, {}};
   const bool is_native = caller.door == Door::kNative;
-  const bool is_of_consul = caller.door == Door::kConsul && call->tenant.door == Door::kConsul;
-  if (std::holds_alternative<CloseLease>(call->action) && (is_native || is_of_consul))
+  if (std::holds_alternative<CloseLease>(call->action) && is_native)
     return Demand{"remove session", Audited::kAlways, {administers}};
   const auto* edit = std::get_if<EditKeys>(&call->action);
   if (edit == nullptr || !is_native || call->tenant != Tenant{}) return std::nullopt;

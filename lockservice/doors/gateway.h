@@ -48,13 +48,6 @@ constexpr paxos::Duration LatenessMax(std::chrono::milliseconds ttl) {
   return std::max(ttl / 10, std::chrono::milliseconds{100});
 }
 
-// For whom a call acts: for its caller, unless it is a CloseLease that names a tenant. Access
-// decides who may name one.
-inline Tenant TenantOf(const Caller& caller, const LeaseCall& call) {
-  const bool names_one = std::holds_alternative<CloseLease>(call.action) && call.tenant != Tenant{};
-  return names_one ? call.tenant : caller.tenant();
-}
-
 // How far this server is. It is valid until the next command is applied.
 struct KeyFeed {
   paxos::CommandIndex applied{};
@@ -100,7 +93,7 @@ class Gateway {
   // logged.
   virtual Rights RightsOf(const Caller& caller) = 0;
 
-  // A LeaseCall, whose tenant is set by TenantOf; a Break; or a Transact of values. A take that
+  // A LeaseCall, whose tenant is set to the caller's; a Break; or a Transact of values. A take that
   // may wait is withdrawn after `wait_max`, and then gets Denied with Denial::kBusy. Bounds of the
   // table come as kOverloaded, and not as a LockError.
   //

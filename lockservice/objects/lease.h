@@ -306,7 +306,8 @@ struct LeaseFacts {
     ar& paxos::Named("id", l.id) & paxos::Named("tenant", l.tenant) & paxos::Named("ttl", l.ttl) &
         paxos::Named("label", l.label) & paxos::Named("deadline", l.deadline) &
         paxos::Named("is_for_one_grant", l.is_for_one_grant);
-    if (version >= paxos::kFormatVersion + kRenewalsClientLevel)
+    // Snapshots have the plain format version, and keep these apart (LeaseSet). Clients get them.
+    if (version > paxos::kFormatVersion)
       ar& paxos::Named("renewed", l.renewed) & paxos::Named("is_undisputed", l.is_undisputed);
   }
 };
@@ -329,7 +330,7 @@ struct LeaseView {
   std::optional<Holder> holder{};     // of the name: the oldest, be it a lease or a session
   bool is_free = true;                // the name has no hold of any state, and no waiter
   Token last_token{};                 // of the cluster
-  std::optional<SavedNote> saved{};   // of the name; older servers do not say it
+  std::optional<SavedNote> saved{};   // of the name
   // ---- These three come with kTakeoversLevel.
   // The holder's note has changed since its token was drawn, so the token may be another client's.
   bool is_rewritten = false;
@@ -338,16 +339,8 @@ struct LeaseView {
   bool is_eased = false;
   std::uint32_t refusals = 0;  // of the name, that a ContestLease has recorded within a day
   friend bool operator==(const LeaseView&, const LeaseView&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, LeaseView& l, unsigned version) {
-    ar& paxos::Named("lease", l.lease) & paxos::Named("is_broken", l.is_broken) &
-        paxos::Named("holder", l.holder) & paxos::Named("is_free", l.is_free) &
-        paxos::Named("last_token", l.last_token);
-    if (version >= paxos::kFormatVersion + kRenewalsClientLevel) ar& paxos::Named("saved", l.saved);
-    if (version >= paxos::kFormatVersion + kTakeoversClientLevel)
-      ar& paxos::Named("is_rewritten", l.is_rewritten) & paxos::Named("is_eased", l.is_eased) &
-          paxos::Named("refusals", l.refusals);
-  }
+  friend PAXOS_SERIALIZE(LeaseView, lease, is_broken, holder, is_free, last_token, saved,
+                         is_rewritten, is_eased, refusals);
 };
 
 LockStanding StandingOf(std::string name, const LeaseView& view, std::uint64_t waiting);

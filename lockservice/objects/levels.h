@@ -41,20 +41,6 @@ inline constexpr std::uint32_t kLockTableLevel = kTakeoversLevel;
 // That of release 0.6. Older servers are refused, and a quorum raises the log to it.
 inline constexpr std::uint32_t kLockTableFloor = kTakeoversLevel;
 
-namespace detail {
-// The client level that can carry the operations of a machine level.
-constexpr std::uint32_t ClientLevelFor(std::uint32_t machine) {
-  if (machine < kObjectsLevel) return 0;
-  return machine < kRenewalsLevel ? machine : machine + 2;
-}
-}  // namespace detail
-
-inline constexpr std::uint32_t kRenewalsClientLevel = detail::ClientLevelFor(kRenewalsLevel);
-inline constexpr std::uint32_t kOriginsClientLevel = detail::ClientLevelFor(kOriginsLevel);
-inline constexpr std::uint32_t kKeysClientLevel = detail::ClientLevelFor(kKeysLevel);
-inline constexpr std::uint32_t kHoldersClientLevel = detail::ClientLevelFor(kHoldersLevel);
-inline constexpr std::uint32_t kVerdictClientLevel = 10;
-inline constexpr std::uint32_t kTakeoversClientLevel = detail::ClientLevelFor(kTakeoversLevel);
 inline constexpr std::uint32_t kReasonsClientLevel = 11;
 // The highest client level that this version understands.
 inline constexpr std::uint32_t kClientLevel = kReasonsClientLevel;

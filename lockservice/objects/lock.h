@@ -186,15 +186,9 @@ struct HoldView {
   std::vector<std::uint32_t> places{};
   Terms terms{};
   paxos::LogTime until{};  // with kLingering, and with kLeft during its lock-delay; else 0
-  Origin origin{};         // of the holder's session; older servers do not say it
+  Origin origin{};         // of the holder's session
   friend bool operator==(const HoldView&, const HoldView&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, HoldView& h, unsigned version) {
-    ar& paxos::Named("holder", h.holder) & paxos::Named("mode", h.mode) &
-        paxos::Named("state", h.state) & paxos::Named("places", h.places) &
-        paxos::Named("terms", h.terms) & paxos::Named("until", h.until);
-    if (HasOrigins(version)) ar& paxos::Named("origin", h.origin);
-  }
+  friend PAXOS_SERIALIZE(HoldView, holder, mode, state, places, terms, until, origin);
 };
 
 struct WaitView {
@@ -207,14 +201,7 @@ struct WaitView {
   std::string note{};
   Origin origin{};  // as in HoldView
   friend bool operator==(const WaitView&, const WaitView&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, WaitView& w, unsigned version) {
-    ar& paxos::Named("session", w.session) & paxos::Named("owner", w.owner) &
-        paxos::Named("mode", w.mode) & paxos::Named("permits", w.permits) &
-        paxos::Named("upgrades", w.upgrades) & paxos::Named("since", w.since) &
-        paxos::Named("note", w.note);
-    if (HasOrigins(version)) ar& paxos::Named("origin", w.origin);
-  }
+  friend PAXOS_SERIALIZE(WaitView, session, owner, mode, permits, upgrades, since, note, origin);
 };
 
 // How a lock is held.

@@ -13,10 +13,6 @@
 
 namespace lockservice {
 
-constexpr bool HasOrigins(unsigned version) {
-  return version >= paxos::kFormatVersion + kOriginsClientLevel;
-}
-
 inline constexpr std::size_t kOriginTextBytesMax = 128;  // of each text
 
 // What is empty or 0 is not known.

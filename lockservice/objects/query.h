@@ -193,20 +193,12 @@ PAXOS_SERIALIZE(LockViews, locks, more);
 template <class Archive>
 void serialize(Archive& ar, LockModes& m, unsigned version) {
   serialize(ar, static_cast<LockViews&>(m), version);
-  ar& paxos::Named("occupancies", m.occupancies);
-  if (HasOrigins(version)) ar& paxos::Named("origins", m.origins);
+  ar& paxos::Named("occupancies", m.occupancies) & paxos::Named("origins", m.origins);
 }
 PAXOS_SERIALIZE(Waiter, session, seq, owner, since, note);
 PAXOS_SERIALIZE(QueueView, holder, waiters, waiting);
 PAXOS_SERIALIZE(AwaitedLock, name, mode, since);
-template <class Archive>
-void serialize(Archive& ar, SessionView& v, unsigned version) {
-  ar& paxos::Named("alive", v.alive) & paxos::Named("holds", v.holds) &
-      paxos::Named("more", v.more);
-  if (!HasOrigins(version)) return;
-  ar& paxos::Named("origin", v.origin) & paxos::Named("waits", v.waits) &
-      paxos::Named("more_waits", v.more_waits);
-}
+PAXOS_SERIALIZE(SessionView, alive, holds, more, origin, waits, more_waits);
 PAXOS_SERIALIZE(Totals, sessions, locks_held, waiting, last_token);
 
 }  // namespace lockservice

@@ -13,9 +13,6 @@ constexpr std::int64_t kTicksOfMissedPings = 5;
 // With the default silence, a probe leaves each second, and its answer is late after 2 s.
 constexpr int kProbesPerSilence = 10;
 constexpr int kLateAnswersPerSilence = 5;
-// A listener of release 0.5 goes on pinging though it hears nothing. The wait is long, since on a
-// narrow link a probe waits behind all that is on its way.
-constexpr int kSilencesWithoutAnswerMax = 3;
 constexpr Duration kTrunkUnusedMax = std::chrono::seconds{30};
 // What waits in the kernel is ahead of every heartbeat.
 constexpr int kUnsentBytesMax = 128 << 10;
@@ -140,10 +137,7 @@ void TrunkSocket::AwaitAnswer(Duration between_ticks) {
       connection_ == nullptr ? dialing_for_ += between_ticks : probe_.OnTick(between_ticks);
   waited < silence_max_ / kLateAnswersPerSilence ? trunk_->MarkAnswered()
                                                  : trunk_->MarkUnanswered();
-  if (connection_ == nullptr) return;
-  if (trunk_->has_output()) events_.OnOutput(*this);
-  if (waited >= kSilencesWithoutAnswerMax * silence_max_)
-    connection_->Close({ErrorCode::kTimeout, "its host does not answer on the trunk"});
+  if (connection_ != nullptr && trunk_->has_output()) events_.OnOutput(*this);
 }
 
 void TrunkSocket::OnClosed(Connection& /*connection*/, const Status& why) {

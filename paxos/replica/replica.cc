@@ -617,7 +617,6 @@ void Replica::OnLeaderHeard(NodeId leader) {
 void Replica::OnAck(NodeId from, const HeartbeatAck& ack, std::optional<Duration> lease) {
   if (!IsLeading() || proposer_.ballot() != ack.ballot || !everyone().Lists(from)) return;
   const Instant sent = leadership_->heartbeats.WhenSent(ack.round);
-  // [L1] Releases up to 0.3 grant to any newer program, also if that has leases off.
   if (lease && options_.read_lease > Duration{}) leadership_->reads.OnGrant(from, sent, *lease);
   election_.OnAck(sent, from);
   const Slot reach = ack.chosen_prefix + std::uint64_t{2} * options_.alpha;

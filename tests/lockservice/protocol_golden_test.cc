@@ -141,21 +141,6 @@ TEST(ProtocolGoldenTest, ReadAnswers) {
                    Totals{.sessions = 2, .locks_held = 1, .waiting = 3, .last_token = kToken});
 }
 
-TEST(ProtocolGoldenTest, StatusForClientsOfLevel1) {
-  std::string bytes;
-  paxos::BinaryWriter(&bytes, VersionFor(1))
-      .Write(StatusResult{.name = "n1", .log_bytes_max = 300, .snapshot = paxos::Slot(20)});
-  golden::ExpectBytesPinned("lockservice", "Status.level1", "log_bytes_max=300 snapshot=20", bytes);
-}
-
-TEST(ProtocolGoldenTest, StatusWithAVerdict) {
-  const paxos::ServerVerdict verdict{paxos::ServerState::kDiffering, "why", "step", true};
-  std::string bytes;
-  paxos::BinaryWriter(&bytes, VersionFor(kVerdictClientLevel))
-      .Write(StatusResult{.name = "n1", .verdict = verdict});
-  golden::ExpectBytesPinned("lockservice", "Status.level10", Describe(verdict), bytes);
-}
-
 // The status has only two fields, so that later ones do not change the bytes.
 TEST(ProtocolGoldenTest, ReasonsAndFields) {
   const auto expect_pinned = [](const std::string& name, const ResponseBody& body) {
@@ -327,10 +312,9 @@ TEST(ProtocolGoldenTest, WhatCameWithLevel4) {
   golden::ExpectBytesPinned("lockservice", "Contest.level4", "a ContestLease",
                             paxos::Encode(contest));
   std::string bytes;
-  paxos::BinaryWriter(&bytes, VersionFor(kRenewalsClientLevel))
+  paxos::BinaryWriter(&bytes, VersionFor(kClientLevel))
       .Write(LeaseFacts{.id = kSession, .renewed = paxos::CommandIndex(99), .is_undisputed = true});
-  golden::ExpectBytesPinned("lockservice", "LeaseFacts.level4", "as a client of level 6 gets them",
-                            bytes);
+  golden::ExpectBytesPinned("lockservice", "LeaseFacts.level4", "as a client gets them", bytes);
 }
 
 TEST(ProtocolGoldenTest, TheRewritesOfLevel4) {
@@ -347,10 +331,9 @@ TEST(ProtocolGoldenTest, TheRewritesOfLevel4) {
   golden::ExpectBytesPinned("lockservice", "SnapshotOfRewrite.level4", "x has a saved note",
                             log.sessions().Snapshot());
   std::string bytes;
-  paxos::BinaryWriter(&bytes, VersionFor(kRenewalsClientLevel))
+  paxos::BinaryWriter(&bytes, VersionFor(kClientLevel))
       .Write(LeaseView{.saved = log.Ask<LeaseView>(DescribeLease{"x"}).saved});
-  golden::ExpectBytesPinned("lockservice", "LeaseView.level4", "as a client of level 6 gets it",
-                            bytes);
+  golden::ExpectBytesPinned("lockservice", "LeaseView.level4", "as a client gets it", bytes);
 }
 
 TEST(ProtocolGoldenTest, TheOriginsOfLevel4) {
@@ -362,7 +345,7 @@ TEST(ProtocolGoldenTest, TheOriginsOfLevel4) {
   log.Call(log.Open(), traced);
   log.Call(waiter, traced);
   std::string bytes = paxos::Encode(traced);
-  paxos::BinaryWriter writer(&bytes, VersionFor(kOriginsClientLevel));
+  paxos::BinaryWriter writer(&bytes, VersionFor(kClientLevel));
   writer.Write(RequestBody(IntroduceRequest{"program", "host", 300}));
   for (const Query& query :
        {Query(DescribeLock{"x"}), Query(ListModes{}), Query(GetSession{waiter})})
@@ -462,7 +445,7 @@ TEST(ProtocolGoldenTest, U1_NewTokensAndThePastsOfLeasesComeWithLevel9) {
   act(detail::ActionFor({.notes = {{"k", "new"}}}));
   EXPECT_TRUE(view().is_rewritten && view().is_eased && view().refusals == 1);
   std::string bytes;
-  paxos::BinaryWriter(&bytes, VersionFor(kTakeoversClientLevel)).Write(view());
+  paxos::BinaryWriter(&bytes, VersionFor(kClientLevel)).Write(view());
   golden::ExpectBytesPinned("lockservice", "LeaseView.level11", "a lease with a past", bytes);
   golden::ExpectBytesPinned("lockservice", "Snapshot.level9", "a lease with a past, and a refusal",
                             log.sessions().Snapshot());

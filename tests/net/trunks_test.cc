@@ -80,13 +80,6 @@ TEST_F(TrunksTest, TheListenerClosesATrunkOnWhichNothingComes) {
   EXPECT_TRUE(Run([&] { return !accepted_[0]->Read().end.ok(); }));
 }
 
-TEST_F(TrunksTest, TheDialerClosesATrunkThatAnOlderListenerKeeps) {
-  Begin(kShortSilence, kEndless);
-  const auto channel = OpenUntilAccepted();
-  relay_->connections[0].inward.is_silent = true;
-  EXPECT_TRUE(Run([&] { return !channel->Read().end.ok(); }));
-}
-
 TEST_F(TrunksTest, AnIdleTrunkStays) {
   Begin(kShortSilence, kShortSilence);
   const auto channel = OpenUntilAccepted();

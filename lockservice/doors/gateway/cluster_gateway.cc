@@ -101,7 +101,7 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   auto* call = std::get_if<LeaseCall>(&operation);
   const bool is_force =
       call != nullptr && std::holds_alternative<FreeHeld>(call->action) && call->tenant != Tenant{};
-  if (call != nullptr) call->tenant = TenantOf(caller, *call);
+  if (call != nullptr) call->tenant = caller.tenant();
   const std::size_t bytes = BytesOf(operation);
   paxos::Status fit = CheckOperation(operation);
   if (fit.ok()) fit = access_.Permit(caller, operation);

@@ -79,7 +79,7 @@ class TableGateway final : public Gateway, public Overview {
     ++counted.calls;
     const std::uint64_t id = ++last_id_;
     auto* call = std::get_if<LeaseCall>(&operation);
-    if (call != nullptr) call->tenant = TenantOf(caller, *call);
+    if (call != nullptr) call->tenant = caller.tenant();
     paxos::Status fit = ValidateNewOperation(operation);
     if (fit.ok()) fit = access->Permit(caller, operation);
     if (fit.ok()) fit = failure;

@@ -130,15 +130,6 @@ TEST(SignedReasonTest, TheLongestReasonLosesWholeCharactersAndStaysValid) {
   EXPECT_EQ(detail::SplitReason(breaking.reason).breaker, "ann at 10.0.0.1:4000");
 }
 
-TEST_F(OriginsTest, OlderClientsGetTheBytesThatTheyKnow) {
-  log.Call(a, Traced{Ann(), TakeOfName("x")});
-  LockDetail without = Lock("x");
-  without.holds.at(0).origin = {};
-  std::string bytes;
-  paxos::BinaryWriter(&bytes, paxos::kFormatVersion + kOriginsClientLevel - 1).Write(Lock("x"));
-  EXPECT_EQ(bytes, paxos::Encode(without));
-}
-
 TEST(OriginTest, ShortensATextBetweenTwoCharacters) {
   const std::string start(kOriginTextBytesMax - 1, 'n');
   Origin origin{.name = start + "\xc3\xa4"};
