@@ -90,7 +90,8 @@ ClientListener::ClientListener(MakeClient make_client, OnCutOff on_cut_off,
                                paxos::detail::Backups* backups)
     : make_client_(std::move(make_client)), on_cut_off_(std::move(on_cut_off)), backups_(backups) {}
 
-Status ClientListener::Open(Runtime& runtime, const ListenerOptions& options, Greeting greeting) {
+Status ClientListener::Open(Runtime& runtime, const ListenerOptions& options, Greeting greeting,
+                            SharedPort* shared_port) {
   Hello ours = greeting.ours();
   if (server_ != nullptr) {
     ours.levels.core = kLeaderNewsLevel;
@@ -98,9 +99,8 @@ Status ClientListener::Open(Runtime& runtime, const ListenerOptions& options, Gr
     AllowPortFrames(greeting.limits);
   }
   limits_ = greeting.limits;
-  ListenerOptions for_clients = options;
-  for_clients.is_for_clients = true;
-  auto listener = Listener::Open(runtime, for_clients, std::move(greeting), *this);
+  auto listener = Listener::Open(runtime, options, std::move(greeting), *this,
+                                 {.shared_port = shared_port, .is_for_clients = true});
   if (!listener) return listener.error();
   listener_ = *std::move(listener);
   if (server_ != nullptr) relays_.emplace(runtime, *server_, *listener_, options, ours);

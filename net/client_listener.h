@@ -73,7 +73,9 @@ class ClientListener final : private ListenerEvents {
 
   // Before Open: the port tells who leads, and relays there. `server` must outlive it.
   void LeadToLeaderOf(const SessionServer& server) { server_ = &server; }
-  Status Open(Runtime& runtime, const ListenerOptions& options, Greeting greeting);
+  // `shared_port` is as in ListenerParts.
+  Status Open(Runtime& runtime, const ListenerOptions& options, Greeting greeting,
+              SharedPort* shared_port = nullptr);
   // After Open.
   [[nodiscard]] const Address& address() const { return listener_->address(); }
 

@@ -26,10 +26,15 @@ std::string OverloadedFrame(const Hello& by, const std::string& why) {
 
 class Listener::Port final : public GreeterEvents, public std::enable_shared_from_this<Port> {
  public:
-  Port(Runtime& runtime, const ListenerOptions& options, Greeting greeting, ListenerEvents& events)
-      : runtime_(runtime), options_(options), greeting_(std::move(greeting)), events_(events) {}
+  Port(Runtime& runtime, const ListenerOptions& options, Greeting greeting, ListenerEvents& events,
+       const detail::ListenerParts& parts)
+      : runtime_(runtime),
+        options_(options),
+        parts_(parts),
+        greeting_(std::move(greeting)),
+        events_(events) {}
   ~Port() override {
-    if (routed_) options_.shared_port->Remove(*routed_);
+    if (routed_) parts_.shared_port->Remove(*routed_);
     if (inbox_) options_.transport->StopListening(ShortText(options_.address));
     if (socket_ != nullptr) socket_->Close();
   }
@@ -39,11 +44,11 @@ class Listener::Port final : public GreeterEvents, public std::enable_shared_fro
   Status Open();
   ListeningSocket& socket() const { return *socket_; }
   std::shared_ptr<void> TakePlace() const {
-    if (options_.shared_port == nullptr) return socket_->TakePlace();
-    return socket_->CheckRoom().ok() ? options_.shared_port->TakePlace() : nullptr;
+    if (parts_.shared_port == nullptr) return socket_->TakePlace();
+    return socket_->CheckRoom().ok() ? parts_.shared_port->TakePlace() : nullptr;
   }
   [[nodiscard]] Status CheckRoom() const {
-    const Status shared = routed_ ? options_.shared_port->CheckRoom(*routed_) : Status::Ok();
+    const Status shared = routed_ ? parts_.shared_port->CheckRoom(*routed_) : Status::Ok();
     return shared.ok() ? socket_->CheckRoom() : shared;
   }
 
@@ -61,6 +66,7 @@ class Listener::Port final : public GreeterEvents, public std::enable_shared_fro
 
   Runtime& runtime_;
   const ListenerOptions options_;
+  const detail::ListenerParts parts_;
   const Greeting greeting_;
   ListenerEvents& events_;
   std::shared_ptr<ListeningSocket> socket_;
@@ -80,14 +86,14 @@ Status Listener::Port::Open() {
       .accept_pause = options_.accept_pause,
       .when_full = [this] { return OverloadedFrame(greeting_.ours(), refusal_); },
       .on_socket = [this](AcceptedSocket accepted) { Greet(std::move(accepted)); },
-      .is_for_clients = options_.is_for_clients,
+      .is_for_clients = parts_.is_for_clients,
       .on_refusal = std::bind_front(&Port::OnRefusal, this)};
   if (options_.transport != nullptr) return OpenTransport(listening);
-  if (options_.shared_port != nullptr) {
+  if (parts_.shared_port != nullptr) {
     const ClusterId cluster = greeting_.ours().cluster;
-    if (cluster != detail::kTrunkCluster) listening.reserved = options_.shared_port->reserved();
+    if (cluster != detail::kTrunkCluster) listening.reserved = parts_.shared_port->reserved();
     socket_ = std::make_shared<ListeningSocket>(runtime_, listening);
-    Status added = options_.shared_port->Add(cluster, runtime_, socket_);
+    Status added = parts_.shared_port->Add(cluster, runtime_, socket_);
     if (added.ok()) routed_ = cluster;
     if (added.ok() && cluster != detail::kTrunkCluster) RouteChannels(cluster);
     return added;
@@ -124,7 +130,7 @@ void Listener::Port::Greet(AcceptedSocket accepted) {
 // Those that have said nothing make way for the client's next try.
 void Listener::Port::OnRefusal(const Address& remote, const Status& why) {
   refusal_ = why.message();
-  if (!options_.is_for_clients) return;
+  if (!parts_.is_for_clients) return;
   events_.OnGreetingFailed(ShortText(remote), why.Annotate("refused"));
   const Instant now = Now();
   if (now < next_sweep_ || socket_->CheckRoom().ok()) return;
@@ -145,7 +151,7 @@ void Listener::Port::RouteChannels(ClusterId cluster) {
       if (const auto self = weak.lock()) self->GreetChannel(std::move(channel));
     };
   }
-  options_.shared_port->channels().Add(cluster, runtime_, options_.tls, std::move(take));
+  parts_.shared_port->channels().Add(cluster, runtime_, options_.tls, std::move(take));
 }
 
 void Listener::Port::GreetChannel(std::shared_ptr<detail::ChannelHandle> channel) {
@@ -156,7 +162,7 @@ void Listener::Port::GreetChannel(std::shared_ptr<detail::ChannelHandle> channel
 
 Greeter& Listener::Port::BeginGreeting(std::unique_ptr<Connection> connection) {
   // The queue of a trunk is short, and its channels are counted.
-  if (options_.is_for_clients && routed_ != detail::kTrunkCluster) connection->CountAsClient();
+  if (parts_.is_for_clients && routed_ != detail::kTrunkCluster) connection->CountAsClient();
   auto greeter =
       std::make_unique<Greeter>(std::move(connection), Side::kListener, greeting_, *this);
   Greeter& begun = *greeter;
@@ -189,8 +195,9 @@ std::unique_ptr<Greeter> Listener::Port::Forget(Greeter& greeter) {
 // ---- Listener -------------------------------------------------------------------------------
 
 Result<std::unique_ptr<Listener>> Listener::Open(Runtime& runtime, const ListenerOptions& options,
-                                                 Greeting greeting, ListenerEvents& events) {
-  auto port = std::make_shared<Port>(runtime, options, std::move(greeting), events);
+                                                 Greeting greeting, ListenerEvents& events,
+                                                 const detail::ListenerParts& parts) {
+  auto port = std::make_shared<Port>(runtime, options, std::move(greeting), events, parts);
   if (Status opened = port->Open(); !opened.ok()) return opened;
   return std::unique_ptr<Listener>(new Listener(std::move(port)));
 }

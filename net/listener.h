@@ -55,22 +55,28 @@ struct ListenerOptions {
   bool admits_plain_from_afar = false;
   bool admits_plain_from_loopback = true;
 
-  // Internal. If set, it has bound `address`, passes on the connections for the cluster of our
-  // hello, and must outlive the listener.
-  detail::SharedPort* shared_port = nullptr;
-  // Internal. Its connections come out of the budget of the process (net/client_budget.h), and it
-  // tells OnGreetingFailed whom it turns away.
-  bool is_for_clients = false;
-
   // If set, it listens at `address`, and no port is bound.
   std::shared_ptr<PeerTransport> transport{};
 };
+
+namespace detail {
+// What the library's own ports add.
+struct ListenerParts {
+  // If set, it has bound the address, passes on the connections for the cluster of our hello, and
+  // must outlive the listener.
+  SharedPort* shared_port = nullptr;
+  // The connections come out of the budget of the process (net/client_budget.h), and
+  // OnGreetingFailed is told who is turned away.
+  bool is_for_clients = false;
+};
+}  // namespace detail
 
 class Listener {
  public:
   // kIo if the address cannot be bound (taken, not ours, not permitted). `events` must outlive it.
   static Result<std::unique_ptr<Listener>> Open(Runtime& runtime, const ListenerOptions& options,
-                                                Greeting greeting, ListenerEvents& events);
+                                                Greeting greeting, ListenerEvents& events,
+                                                const detail::ListenerParts& parts = {});
   // Closes the port and the connections that are still greeting; those handed over stay.
   ~Listener();
   Listener(const Listener&) = delete;

@@ -32,14 +32,15 @@ void ServerConnection::Open(const std::string& endpoint, const ClientProtocol& p
   if (!address) return events_.OnNotConnected(address.error());
   DialEvents& self = *this;
   dial_ = std::make_unique<Dial>(runtime_, *address, protocol.dial,
-                                 WithPortFrames(protocol.greeting), self);
+                                 WithPortFrames(protocol.greeting), self, protocol.trunks);
   if (protocol.redial_after > Duration{}) RedialLater(*address, protocol);
 }
 
 void ServerConnection::RedialLater(const Address& address, const ClientProtocol& protocol) {
   next_redial_.SetAfter(protocol.redial_after, [this, address, protocol] {
     Redial& next = redials_.emplace_back(*this, (std::ssize(redials_) + 1) * protocol.redial_after);
-    next.dial.emplace(runtime_, address, protocol.dial, WithPortFrames(protocol.greeting), next);
+    next.dial.emplace(runtime_, address, protocol.dial, WithPortFrames(protocol.greeting), next,
+                      protocol.trunks);
     if (std::ssize(redials_) < kRedialsMax) RedialLater(address, protocol);
   });
 }

@@ -27,6 +27,7 @@ struct ClientProtocol {
   // A balancer may pass a dial to a server that hangs. If this is above 0, a further dial begins
   // after each such time, up to kRedialsMax of them. The one that is greeted first is taken.
   Duration redial_after{};
+  std::shared_ptr<Trunks> trunks{};  // as for Dial
 };
 
 inline constexpr int kRedialsMax = 6;

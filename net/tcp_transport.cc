@@ -22,19 +22,21 @@ Status CheckOwnCertificate(const TcpTransportOptions& options) {
 
 }  // namespace
 
-TcpTransport::TcpTransport(Runtime& runtime, const TcpTransportOptions& options)
+TcpTransport::TcpTransport(Runtime& runtime, const TcpTransportOptions& options,
+                           const detail::TransportParts& parts)
     : runtime_(runtime),
       options_(options),
+      parts_(parts),
       installation_(options.cluster, table_),
-      hellos_(options_, table_, installation_),
+      hellos_(options_, parts_, table_, installation_),
       refusals_(runtime, table_, stats_),
       outbox_(runtime, options_, table_, stats_),
-      pings_(runtime, table_, hellos_, options.silence_max),
+      pings_(runtime, table_, hellos_, parts.silence_max),
       arrivals_(runtime, options.greeting_time_max, *this) {
   if (options_.seed == 0) options_.seed = DrawFromSystem();
   if (options_.start_nonce == 0) options_.start_nonce = Mix(options_.seed, 0);
-  if (options_.has_serials)
-    options_.start_nonce = std::uint64_t{options_.serial} << 32 | options_.start_nonce >> 32;
+  if (parts_.serial)
+    options_.start_nonce = std::uint64_t{*parts_.serial} << 32 | options_.start_nonce >> 32;
   for (const auto& [id, address] : options_.peers) List(id, {.address = address, .votes = true});
   NoteVoters();
 }
@@ -56,7 +58,7 @@ PeerDialerOptions TcpTransport::MakeDialerOptions() const {
   dialer.dial.connect_time_max = options_.connect_time_max;
   dialer.dial.connection = MakeConnectionOptions();
   dialer.dial.tls = options_.tls;
-  dialer.dial.trunks = options_.trunks;
+  dialer.trunks = parts_.trunks;
   dialer.dial.transport = options_.sockets;
   dialer.dial.falls_back_to_plain = options_.admits_plain;
   return dialer;
@@ -70,12 +72,12 @@ Status TcpTransport::Start(PeerEvents& events) {
   listen.connections_max = options_.connections_max;
   listen.connections_per_address_max = options_.connections_max;
   listen.connection = MakeConnectionOptions();
-  listen.shared_port = options_.shared_port;
   listen.transport = options_.sockets;
   listen.tls = options_.tls;
   listen.admits_plain_from_afar = options_.admits_plain;
   listen.admits_plain_from_loopback = options_.admits_plain;
-  auto opened = Listener::Open(runtime_, listen, hellos_.MakeGreeting(std::nullopt), *this);
+  auto opened = Listener::Open(runtime_, listen, hellos_.MakeGreeting(std::nullopt), *this,
+                               {.shared_port = parts_.shared_port});
   if (!opened.has_value()) return opened.error();
   listener_ = *std::move(opened);
   options_.listen = listener_->address();

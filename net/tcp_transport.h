@@ -150,24 +150,26 @@ struct TcpTransportOptions {
   // that (Replica::RememberedDurable). A hello that brings less is refused [N1].
   std::map<NodeId, PersistSeq> witnessed{};
 
-  // Internal. A serial number tells two disks of one node apart, however much they hold [N1]. It
-  // is the upper half of the start nonce, since release 0.6 refuses a longer hello. So the floor
-  // must keep out programs whose nonces are random throughout. False: serials are neither said nor
-  // compared.
-  bool has_serials = false;
-  std::uint32_t serial = 0;  // of this node's disk; 0: not known
-  // What witnessed_serials() gave before this process began. A hello with another one is refused.
-  std::map<NodeId, std::uint32_t> witnessed_serials{};
-  // As in ListenerOptions.
-  detail::SharedPort* shared_port = nullptr;
-  // As in DialOptions.
-  std::shared_ptr<detail::Trunks> trunks{};
-  // A direct link on which nothing comes for so long is closed. Only tests change it.
-  Duration silence_max = detail::kSilenceMax;
-
   // If set, it makes all sockets.
   std::shared_ptr<PeerTransport> sockets{};
 };
+
+namespace detail {
+// What the library's own servers add.
+struct TransportParts {
+  // A serial number tells two disks of one node apart, however much they hold [N1]. It is the upper
+  // half of the start nonce, since release 0.6 refuses a longer hello. So the floor must keep out
+  // programs whose nonces are random throughout. This is the serial of this node's disk, or 0 if
+  // that is not known. Without one, serials are neither said nor compared.
+  std::optional<std::uint32_t> serial{};
+  // What witnessed_serials() gave before this process began. A hello with another one is refused.
+  std::map<NodeId, std::uint32_t> witnessed_serials{};
+  SharedPort* shared_port = nullptr;  // as in ListenerParts
+  std::shared_ptr<Trunks> trunks{};   // as for Dial
+  // A direct link on which nothing comes for so long is closed. Only tests change it.
+  Duration silence_max = kSilenceMax;
+};
+}  // namespace detail
 
 struct TcpTransportStats {
   std::uint64_t frames_sent = 0;
@@ -190,7 +192,8 @@ class TcpTransport final : public Transport,
                            public PeerLinkEvents,
                            public ArrivalEvents {
  public:
-  TcpTransport(Runtime& runtime, const TcpTransportOptions& options);
+  TcpTransport(Runtime& runtime, const TcpTransportOptions& options,
+               const detail::TransportParts& parts = {});
   TcpTransport(const TcpTransport&) = delete;
   TcpTransport& operator=(const TcpTransport&) = delete;
 
@@ -268,6 +271,7 @@ class TcpTransport final : public Transport,
 
   Runtime& runtime_;
   TcpTransportOptions options_;
+  const detail::TransportParts parts_;
   TcpTransportStats stats_{};
   detail::PeerTable table_;
   detail::Installation installation_;

@@ -78,8 +78,7 @@ ShellOptions ShellOf(const RunPlan& plan, Protection& protection, const ServeFla
       .cluster = plan.cluster,
       .listen = plan.listen_peer,
       .admits_plain = protection.admits_plain(),
-      .spare_delay = std::chrono::milliseconds{flags.spare_delay_ms},
-      .has_serials = true};
+      .spare_delay = std::chrono::milliseconds{flags.spare_delay_ms}};
   for (const ClusterNode& node : plan.nodes) {
     if (node.id != plan.self.id) transport.peers[node.id] = node.peer;
   }
@@ -114,12 +113,13 @@ ServerLoopOptions ClientPortOf(const RunPlan& plan, Protection& protection) {
 class Lockd final {
  public:
   Lockd(paxos::net::Runtime& runtime, const RunPlan& plan, Protection& protection,
-        const ServeFlags& flags, ShellOptions shell, paxos::storage::LevelDbStorage& disk)
+        const ServeFlags& flags, ShellOptions shell, paxos::storage::LevelDbStorage& disk,
+        std::uint32_t serial)
       : runtime_(runtime),
         plan_(plan),
         flags_(flags),
         protection_(protection),
-        shell_(runtime, WithEnd(std::move(shell)), disk),
+        shell_(runtime, WithEnd(std::move(shell)), disk, {.transport = {.serial = serial}}),
         server_(OptionsOf(plan, flags), disk, shell_.transport(), &shell_.events()),
         loop_(runtime, shell_.transport(), server_, ClientPortOf(plan, protection)),
         meters_(runtime, server_, shell_),
@@ -285,8 +285,8 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   (*disk)->KeepFile("serial");
   if (Status claimed = ClaimDiskNote(flags.cluster_file, plan, serial); !claimed.ok())
     return CannotStart(ExitCodeOf(claimed), claimed);
-  shell.transport.serial = serial;
-  std::optional<Lockd> lockd(std::in_place, runtime, plan, protection, flags, shell, **disk);
+  std::optional<Lockd> lockd(std::in_place, runtime, plan, protection, flags, shell, **disk,
+                             serial);
   if (Status recovered = lockd->Recover(); !recovered.ok())
     return CannotStart(ExitCodeOf(recovered), recovered);
   // Not before: nobody would look while the log is replayed, and until then SIGTERM may just end

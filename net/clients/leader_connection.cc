@@ -24,7 +24,7 @@ LeaderConnection::LeaderConnection(Runtime& runtime, SessionClient& client, Clie
 ClientAccess LeaderConnection::WithRedials(ClientAccess access) const {
   access.protocol_at = [this, given = std::move(access.protocol_at)](const std::string& endpoint) {
     ClientProtocol protocol = given(endpoint);
-    if (protocol.dial.trunks == nullptr && client_.link().IsWorthRedials(endpoint))
+    if (protocol.trunks == nullptr && client_.link().IsWorthRedials(endpoint))
       protocol.redial_after = server_ ? kBetweenRedialsMin + paths_.connect_time() : kDialPatience;
     return protocol;
   };

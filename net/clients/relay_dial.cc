@@ -15,7 +15,7 @@ RelayDial::RelayDial(Runtime& runtime, const ClientAccess& access, RelayRequest 
 
 void RelayDial::Begin(const std::string& server) {
   ClientProtocol protocol = access_.protocol_at(server);
-  protocol.dial.trunks = nullptr;  // a channel has no socket to give
+  protocol.trunks = nullptr;  // a channel has no socket to give
   connection_.Open(server, protocol);
 }
 

@@ -25,10 +25,11 @@ namespace paxos::net {
 class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from_this<Attempt> {
  public:
   Attempt(Runtime& runtime, const Address& address, const DialOptions& options, Greeting greeting,
-          DialEvents& events)
+          DialEvents& events, std::shared_ptr<detail::Trunks> trunks = {})
       : runtime_(runtime),
         address_(address),
         options_(options),
+        trunks_(std::move(trunks)),
         greeting_(std::move(greeting)),
         events_(&events),
         tls_(options.tls),
@@ -63,6 +64,7 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
   Runtime& runtime_;
   const Address address_;
   const DialOptions options_;
+  const std::shared_ptr<detail::Trunks> trunks_;
   Greeting greeting_;
   DialEvents* events_;
   std::shared_ptr<const Tls> tls_;                  // null after the fallback
@@ -82,8 +84,7 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
 };
 
 void Dial::Attempt::Begin() {
-  channel_ = options_.trunks != nullptr ? options_.trunks->Open(address_, greeting_.ours().cluster)
-                                        : nullptr;
+  channel_ = trunks_ != nullptr ? trunks_->Open(address_, greeting_.ours().cluster) : nullptr;
   if (channel_ == nullptr) return DialDirectly();
   trunk_news_ = std::make_shared<detail::Bell>(runtime_, [this] { GreetOnChannel(); });
   channel_->Watch(trunk_news_);
@@ -259,8 +260,9 @@ void Dial::Attempt::GiveUp() {
 }
 
 Dial::Dial(Runtime& runtime, const Address& address, const DialOptions& options, Greeting greeting,
-           DialEvents& events)
-    : attempt_(std::make_shared<Attempt>(runtime, address, options, std::move(greeting), events)) {
+           DialEvents& events, std::shared_ptr<detail::Trunks> trunks)
+    : attempt_(std::make_shared<Attempt>(runtime, address, options, std::move(greeting), events,
+                                         std::move(trunks))) {
   attempt_->Begin();
 }
 

@@ -50,18 +50,16 @@ struct DialOptions {
   // With `tls`: it does not wait while the process has many handshakes with that address.
   bool is_urgent = false;
 
-  // Internal. If set, the connection is a channel of one of these, unless the other side has none.
-  std::shared_ptr<detail::Trunks> trunks{};
-
   // If set, it makes the socket, in `connect_time_max`.
   std::shared_ptr<PeerTransport> transport{};
 };
 
 class Dial {
  public:
-  // `events` must outlive it.
+  // `events` must outlive it. With `trunks`, which only hosts and their clients have, the
+  // connection is a channel of a trunk, unless the other side has none.
   Dial(Runtime& runtime, const Address& address, const DialOptions& options, Greeting greeting,
-       DialEvents& events);
+       DialEvents& events, std::shared_ptr<detail::Trunks> trunks = {});
   // Internal. It takes over `relayed`, a socket that leads to `address` through another server.
   Dial(Runtime& runtime, int relayed, const Address& address, const DialOptions& options,
        Greeting greeting, DialEvents& events);

@@ -51,7 +51,7 @@ void PeerDialer::Schedule(Duration delay) {
     attempt_began_ = Now();
     DialOptions options = options_.dial;
     options.is_urgent = ++dials_ <= kUrgentDials;
-    dial_ = std::make_unique<Dial>(runtime_, address_, options, greeting_, *this);
+    dial_ = std::make_unique<Dial>(runtime_, address_, options, greeting_, *this, options_.trunks);
   });
 }
 
@@ -79,7 +79,7 @@ void PeerDialer::OnDialFailed(DialFailure how, const Status& why) {
   dial_.reset();
   ++dials_failed_;
   ++failures_;
-  if (why.code() != ErrorCode::kNotPermitted && options_.dial.trunks == nullptr)
+  if (why.code() != ErrorCode::kNotPermitted && options_.trunks == nullptr)
     backs_off_since_.reset();
   else if (!backs_off_since_)
     backs_off_since_ = Now();

@@ -25,6 +25,7 @@ class PeerDialerEvents {
 
 struct PeerDialerOptions {
   DialOptions dial{};
+  std::shared_ptr<detail::Trunks> trunks{};  // as for Dial
   // The first attempt comes at once, the next after a random time in [half, whole] of
   // `redial_first`, which doubles each time up to `redial_last`. While TLS keeps failing, and on a
   // host with trunks, pauses grow further, to 1 s.

@@ -7,12 +7,13 @@
 
 namespace paxos::net::detail {
 
-HelloChecks::HelloChecks(const TcpTransportOptions& options, const PeerTable& table,
-                         Installation& installation)
+HelloChecks::HelloChecks(const TcpTransportOptions& options, const TransportParts& parts,
+                         const PeerTable& table, Installation& installation)
     : options_(options),
       table_(table),
       installation_(installation),
-      witnessed_serials_(options.witnessed_serials) {}
+      has_serials_(parts.serial.has_value()),
+      witnessed_serials_(parts.witnessed_serials) {}
 
 Hello HelloChecks::Ours() const {
   return {.role = Role::kPeer,
@@ -55,13 +56,13 @@ PersistSeq HelloChecks::Remembered(NodeId id) const {
 
 // 0: it says none.
 std::uint32_t HelloChecks::SerialIn(const Hello& theirs) const {
-  return options_.has_serials ? static_cast<std::uint32_t>(theirs.start_nonce >> 32) : 0;
+  return has_serials_ ? static_cast<std::uint32_t>(theirs.start_nonce >> 32) : 0;
 }
 
 // Only by the peer's own word: what others tell of the node may be about another disk. An empty
 // disk has not voted, so any other may still take its place.
 void HelloChecks::NoteSerial(NodeId id, PersistSeq durable) {
-  if (!options_.has_serials || durable == PersistSeq{} || witnessed_serials().contains(id)) return;
+  if (!has_serials_ || durable == PersistSeq{} || witnessed_serials().contains(id)) return;
   const auto peer = table_.peers.find(id);
   if (peer == table_.peers.end() || !installation_.MayWitness(id)) return;
   const std::uint32_t serial = SerialIn(peer->second.greeted.value_or(Hello{}));

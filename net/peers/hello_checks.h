@@ -12,11 +12,13 @@
 
 namespace paxos::net::detail {
 
+struct TransportParts;
+
 class HelloChecks {
  public:
   // All must outlive it.
-  HelloChecks(const TcpTransportOptions& options, const PeerTable& table,
-              Installation& installation);
+  HelloChecks(const TcpTransportOptions& options, const TransportParts& parts,
+              const PeerTable& table, Installation& installation);
 
   // For the listener, or for the dialer of a peer.
   [[nodiscard]] Greeting MakeGreeting(std::optional<NodeId> dialed) const;
@@ -55,6 +57,7 @@ class HelloChecks {
   const TcpTransportOptions& options_;
   const PeerTable& table_;
   Installation& installation_;
+  const bool has_serials_;
   std::map<NodeId, std::uint32_t> witnessed_serials_;
   bool is_founding_ = false;
   std::set<NodeId> to_greet_again_;  // linked peers that may have seen this disk only empty

@@ -113,7 +113,7 @@ Result<detail::BackupSource> SourceOf(const ClientOptions& options) {
     if (options.log) options.log(Severity::kInfo, line);
   };
   if (options.shared != nullptr) {
-    source.dial.trunks = options.shared->trunks();
+    source.trunks = options.shared->trunks();
     for (const std::string& host : options.shared->Hosts())
       if (std::ranges::count(*servers, host) == 0) source.endpoints.push_back(host);
   }

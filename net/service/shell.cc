@@ -66,8 +66,13 @@ net::TcpTransportOptions TransportOf(const ShellOptions& options,
   net::TcpTransportOptions transport = options.transport;
   transport.tls = options.tls;
   transport.witnessed = witnessed.durable;
-  transport.witnessed_serials = witnessed.serials;
   return transport;
+}
+
+net::detail::TransportParts WithSerials(net::detail::TransportParts parts,
+                                        const storage::Witnessed& witnessed) {
+  parts.witnessed_serials = witnessed.serials;
+  return parts;
 }
 
 // A cluster cannot change its alpha, so this must not keep its servers from starting.
@@ -100,14 +105,15 @@ Shell::Shell(net::Runtime& runtime, ShellOptions options, storage::LevelDbStorag
       disk_(disk),
       witness_(std::make_unique<storage::Witness>(
           options_.directory, LinesOf(Severity::kWarning, options_.log), parts.file_writer)),
-      transport_(runtime, TransportOf(options_, witness_->seen())),
+      transport_(runtime, TransportOf(options_, witness_->seen()),
+                 WithSerials(parts.transport, witness_->seen())),
       fork_note_(std::make_unique<detail::ForkNote>(options_.directory, parts.file_writer)),
       clock_warnings_(
           std::make_unique<net::ClockWarnings>(runtime, LinesOf(Severity::kWarning, options_.log))),
       departure_(runtime),
       hangs_(std::make_unique<detail::HangWatch>("the loop", options_.log, parts.watchers)) {
   PAXOS_CHECK("SHELL", options_.log && options_.on_end);
-  if (options_.transport.shared_port == nullptr)
+  if (parts.transport.shared_port == nullptr)
     share_ = std::make_unique<net::detail::ServersShare>();
   witness_->WriteThrough(disk.journaled_files());
   if (options_.tls == nullptr || options_.tls->is_of_host()) return;  // a host watches its own

@@ -94,9 +94,10 @@ struct ShellOptions {
 };
 
 namespace detail {
-// What a Service or a Host lends to a shell. Each may be null.
+// What the library's own servers lend to a shell. Each may be null.
 struct ShellParts {
   storage::detail::HostParts disk{};
+  net::detail::TransportParts transport{};  // but for the witnessed serials
   // A host's threads that write small files, and that look for hangs.
   storage::Worker* file_writer = nullptr;
   HangWatcher* watchers = nullptr;

@@ -28,11 +28,10 @@ Result<std::shared_ptr<Trunks>> Trunks::Start(boost::asio::io_context& io, const
                                  .connections_per_address_max = kLeftToThePort,
                                  .connection = trunks->MakeConnectionOptions(),
                                  .tls = trunks->tls_,
-                                 .admits_plain_from_loopback = false,
-                                 .shared_port = options.port,
-                                 .is_for_clients = options.use == Use::kClients};
-    auto listener =
-        Listener::Open(trunks->loop_.runtime(), listen, GreetingOfTrunk(Role::kPeer), *trunks);
+                                 .admits_plain_from_loopback = false};
+    auto listener = Listener::Open(
+        trunks->loop_.runtime(), listen, GreetingOfTrunk(Role::kPeer), *trunks,
+        {.shared_port = options.port, .is_for_clients = options.use == Use::kClients});
     if (!listener) return listener.error();
     trunks->listener_ = *std::move(listener);
   }

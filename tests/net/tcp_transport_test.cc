@@ -22,10 +22,11 @@ constexpr ClusterId kCluster{77};
 // A transport and what it told.
 class Host : public PeerEvents {
  public:
-  Host(Runtime& runtime, TcpTransportOptions options) : self(options.self) {
+  Host(Runtime& runtime, TcpTransportOptions options, const detail::TransportParts& parts)
+      : self(options.self) {
     options.listen = {"127.0.0.1", 0};
     if (options.seed == 0) options.seed = options.self.value();
-    transport = std::make_unique<TcpTransport>(runtime, options);
+    transport = std::make_unique<TcpTransport>(runtime, options, parts);
   }
 
   void OnEnvelope(const Envelope& envelope) override { envelopes.push_back(envelope); }
@@ -85,8 +86,8 @@ class TcpTransportTest : public testing::Test {
     return options;
   }
 
-  Host& AddHost(const TcpTransportOptions& options) {
-    hosts_.push_back(std::make_unique<Host>(runtime_, options));
+  Host& AddHost(const TcpTransportOptions& options, const detail::TransportParts& parts = {}) {
+    hosts_.push_back(std::make_unique<Host>(runtime_, options, parts));
     return *hosts_.back();
   }
 
@@ -373,15 +374,8 @@ class TcpTransportSerialTest : public TcpTransportTest {
  protected:
   // Node 1 remembers `seen`, and the disk of node 2 has `serial`.
   std::pair<Host*, Host*> Meet(std::uint32_t serial, const std::map<NodeId, std::uint32_t>& seen) {
-    TcpTransportOptions first = OptionsOf(1, {1, 2});
-    first.has_serials = true;
-    first.serial = 1;
-    first.witnessed_serials = seen;
-    TcpTransportOptions second = OptionsOf(2, {1, 2});
-    second.has_serials = true;
-    second.serial = serial;
-    Host& one = AddHost(first);
-    Host& two = AddHost(second);
+    Host& one = AddHost(OptionsOf(1, {1, 2}), {.serial = 1, .witnessed_serials = seen});
+    Host& two = AddHost(OptionsOf(2, {1, 2}), {.serial = serial});
     Start(one);
     Start(two);
     Introduce(one, two);

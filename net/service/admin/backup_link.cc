@@ -34,7 +34,7 @@ BackupLink::BackupLink(const std::string& endpoint, const BackupSource& source) 
                        {FrameType::kClientResponse, kFramePayloadBytesMax}});
   net::detail::AllowPortFrames(greeting.limits);
   greeting.ours = [cluster = source.cluster] { return net::Hello{.cluster = cluster}; };
-  connection_.Open(endpoint, {greeting, source.dial});
+  connection_.Open(endpoint, {.greeting = greeting, .dial = source.dial, .trunks = source.trunks});
   Await([this] { return connection_.is_connected(); });
 }
 

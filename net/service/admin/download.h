@@ -22,6 +22,7 @@ struct BackupSource {
   std::vector<std::string> endpoints{};
   ClusterId cluster{};  // 0: any
   net::DialOptions dial{};
+  std::shared_ptr<net::detail::Trunks> trunks{};
   // For each server to answer anything. If none gives the state, all are asked again for as long.
   Duration patience{};
 

@@ -45,10 +45,12 @@ void ServiceConnection::Open(const Connect& wish) {
 net::detail::ClientProtocol ServiceConnection::MakeProtocol() const {
   // Files that cannot be used leave the old certificates in use.
   if (reloads_tls_ && tls_->HaveFilesChanged()) static_cast<void>(tls_->Reload());
-  net::DialOptions options{.connection = ClientConnectionOptions(), .tls = tls_, .trunks = trunks_};
+  net::DialOptions options{.connection = ClientConnectionOptions(), .tls = tls_};
   options.connection.write_bytes_max =
       std::numeric_limits<std::size_t>::max();  // calls are bounded
-  return {GreetingOf({.role = net::Role::kClient, .cluster = cluster_}), options};
+  return {.greeting = GreetingOf({.role = net::Role::kClient, .cluster = cluster_}),
+          .dial = options,
+          .trunks = trunks_};
 }
 
 void ServiceConnection::Close() {

@@ -145,8 +145,7 @@ std::optional<net::ListenerOptions> HostNetwork::OwnListenerOptions() {
       .address = *net::ParseAddress(options_.client_listen),
       .connection = ClientConnectionOptions(),
       .tls = tls_ != nullptr ? tls_->ForGroup(std::nullopt, net::detail::kHostCluster) : nullptr,
-      .admits_plain_from_loopback = false,
-      .shared_port = &*clients_};
+      .admits_plain_from_loopback = false};
 }
 
 std::size_t HostNetwork::GroupsMax() const {

@@ -42,6 +42,7 @@ class HostNetwork {
   [[nodiscard]] HostedGroup::Ports PortsFor(const std::string& tls_folder);
   // For the host's own listener at the port for clients. None: only its groups have certificates.
   [[nodiscard]] std::optional<net::ListenerOptions> OwnListenerOptions();
+  [[nodiscard]] net::detail::SharedPort& client_port() { return *clients_; }
   // Says why no administrator can reach the host, or nothing. It may outlive this object.
   [[nodiscard]] std::function<std::string()> ObstacleOfHost() const;
   [[nodiscard]] const net::detail::RetiredNames& names() const { return *retired_; }

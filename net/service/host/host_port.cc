@@ -136,7 +136,8 @@ Status HostPort::Open() {
   return listener_.Open(
       loop_.runtime(), *options,
       GreetingOf(
-          {.role = net::Role::kPeer, .cluster = net::detail::kHostCluster, .node = NodeId{1}}));
+          {.role = net::Role::kPeer, .cluster = net::detail::kHostCluster, .node = NodeId{1}}),
+      &host_.network.client_port());
 }
 
 HostInfo HostPort::Describe(const net::Certified& who, const std::string& group,

@@ -14,12 +14,12 @@ HostedGroup::HostedGroup(std::string name, std::shared_ptr<HostThreads> threads,
       journal_(journal),
       tables_(tables) {}
 
-void HostedGroup::Equip(ShellOptions& shell, ShellParts& parts) {
+void HostedGroup::Equip(ShellParts& parts) {
   parts.disk.log_pool = &threads_->disks;
   parts.disk.background_pool = &threads_->background;
   parts.disk.table_files = &tables_;
-  shell.transport.shared_port = ports_.peers;
-  shell.transport.trunks = ports_.trunks;
+  parts.transport.shared_port = ports_.peers;
+  parts.transport.trunks = ports_.trunks;
   parts.file_writer = &file_writer_;
   parts.watchers = &watchers();
   parts.replay = &replay_;

@@ -42,7 +42,7 @@ class HostedGroup {
   [[nodiscard]] storage::detail::ThreadPool& machine_pool() { return threads_->machines; }
   [[nodiscard]] storage::Worker& file_writer() { return file_writer_; }
   [[nodiscard]] HangWatcher& watchers() { return threads_->watchers; }
-  void Equip(ShellOptions& shell, ShellParts& parts);
+  void Equip(ShellParts& parts);
   Status AttachToJournal(storage::LevelDbStorage& disk);
   void OnStarted(RunningServer& server);
   // The server is being destroyed.

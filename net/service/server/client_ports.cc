@@ -191,13 +191,13 @@ Status ClientPorts::Open(net::Runtime& runtime, const net::Address& address, Clu
   const net::ListenerOptions options{.address = address,
                                      .connection = ClientConnectionOptions(),
                                      .tls = tls,
-                                     .admits_plain_from_loopback = false,
-                                     .shared_port = shared_port};
+                                     .admits_plain_from_loopback = false};
   const net::Hello hello{.role = net::Role::kPeer,
                          .cluster = cluster,
                          .node = self,
                          .levels = {.machine = detail::kServiceLevel}};
-  return clients_.Open(runtime, options, GreetingOf(hello)).Annotate("the address for clients");
+  return clients_.Open(runtime, options, GreetingOf(hello), shared_port)
+      .Annotate("the address for clients");
 }
 
 bool ClientPorts::Send(const Asker& to, const std::string& response) {

@@ -62,7 +62,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime,
   if (!tls) return tls.error();
   ShellOptions shell = detail::ShellOptionsOf(options, setup, *tls, on_end);
   detail::ShellParts parts{.replay = replay};
-  if (options.hosted) options.hosted->Equip(shell, parts);
+  if (options.hosted) options.hosted->Equip(parts);
   std::optional<net::detail::StartingPort> starting;  // [N2]
   if (!options.hosted) starting.emplace(shell.transport.listen, options.transport);
   auto disk = Shell::OpenDisk(runtime, shell, parts);

@@ -9,7 +9,7 @@ namespace {
 class LinkPingsTest : public ScriptedPeerTest {
  protected:
   LinkPingsTest() {
-    options_.silence_max = std::chrono::milliseconds{500};
+    parts_.silence_max = std::chrono::milliseconds{500};
     Start();
   }
 
@@ -19,12 +19,12 @@ class LinkPingsTest : public ScriptedPeerTest {
     TcpTransportOptions options = options_;
     options.self = kScripted;
     options.peers = {{options_.self, relay_->address()}};
-    dialer_ = std::make_unique<TcpTransport>(runtime_, options);
+    dialer_ = std::make_unique<TcpTransport>(runtime_, options, parts_);
     ASSERT_EQ(dialer_->Start(*this), Status::Ok());
     ASSERT_TRUE(Run([&] { return ups_ == 2; }));
   }
   bool KeepsItsLink() {
-    return !runtime_.RunUntil([&] { return downs_ > 0; }, 3 * options_.silence_max);
+    return !runtime_.RunUntil([&] { return downs_ > 0; }, 3 * parts_.silence_max);
   }
 
   std::optional<Relay> relay_;

@@ -32,7 +32,7 @@ class ScriptedPeerTest : public testing::Test, public PeerEvents {
   };
 
   void Start() {
-    transport_ = std::make_unique<TcpTransport>(runtime_, options_);
+    transport_ = std::make_unique<TcpTransport>(runtime_, options_, parts_);
     ASSERT_EQ(transport_->Start(*this), Status::Ok());
   }
   bool Run(const std::function<bool()>& done) { return runtime_.RunUntil(done, kLong); }
@@ -77,6 +77,7 @@ class ScriptedPeerTest : public testing::Test, public PeerEvents {
                                .listen = {"127.0.0.1", 0},
                                .peers = {{kScripted, {"127.0.0.1", 1}}},
                                .dial_lower_after = std::chrono::hours{1}};
+  detail::TransportParts parts_{};
   Levels levels_{.core = kMembersLevel};
   int ups_ = 0;
   int downs_ = 0;
