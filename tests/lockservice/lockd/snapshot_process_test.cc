@@ -49,8 +49,8 @@ TEST_F(SnapshotTest, AServerThatWasAwayGetsTheStateInPlaceOfTheLog) {
   const auto held = Acquire("held", "10m");
   ASSERT_TRUE(held.has_value());
   ASSERT_TRUE(Eventually([&] {  // nothing is cut until all are known to understand snapshots
-    return ReadAll(std::filesystem::path(node_dir(2)) / "identity").find("format 7") !=
-           std::string::npos;
+    const std::string levels(CtlJson({"member", "ls"}).at("levels").as_string());
+    return std::stoul(levels) >= paxos::kSnapshotLevel;
   }));
   KillNode(2);
   Work(40);
