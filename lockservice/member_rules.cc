@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "lockservice/cluster_file/cluster_file.h"
+#include "net/members/reach.h"
 #include "paxos/members/read_replicas.h"
 
 namespace lockservice {
@@ -45,34 +46,6 @@ Status ValidateAsInClusterFile(const ClusterNode& node) {
   return {valid.code(), valid.message().substr(kPath.size())};
 }
 
-bool IsOfOneMachine(const std::string& text) {
-  const paxos::Result<Address> address = paxos::net::ParseAddress(text);
-  if (!address.has_value()) return true;  // it is not known
-  return IsLoopback(*address) || address->host == "0.0.0.0" || address->host == "::";
-}
-
-// Only if all the others are on a network, so that a cluster can move there one by one, and back.
-Status CheckOthersReach(const std::string& field, std::string paxos::MemberInfo::*address,
-                        const paxos::MemberInfo& member, const paxos::Configuration& members) {
-  if ((member.*address).empty() || !IsOfOneMachine(member.*address)) return Status::Ok();
-  bool has_others = false;
-  for (const paxos::MemberInfo& other : members.members) {
-    if (other.node == member.node) continue;
-    if (IsOfOneMachine(other.*address)) return Status::Ok();
-    has_others = true;
-  }
-  if (!has_others) return Status::Ok();
-  return BadField(
-      field,
-      member.*address + " is out of reach for other machines: name an address that they reach");
-}
-
-Status CheckOthersReach(const paxos::MemberInfo& member, const paxos::Configuration& members) {
-  const Status peer = CheckOthersReach("peer", &paxos::MemberInfo::peer_address, member, members);
-  return peer.ok() ? CheckOthersReach("client", &paxos::MemberInfo::client_address, member, members)
-                   : peer;
-}
-
 struct ChangeRules {
   Status operator()(const paxos::AddMember& add) const {
     const paxos::MemberInfo& member = add.member;
@@ -109,7 +82,7 @@ Status ValidateBeside(const paxos::MemberChange& change, const paxos::Configurat
   if (const auto* add = std::get_if<paxos::AddMember>(&change)) {
     if (paxos::detail::IsPromotion(add->member) && members.Find(add->member.node) == nullptr)
       return BadField("name", "a new member needs a name and two addresses");
-    return CheckOthersReach(add->member, members);
+    return paxos::net::detail::CheckChangeReaches(change, members.members);
   }
   const auto* update = std::get_if<paxos::UpdateMember>(&change);
   const paxos::MemberInfo* listed = update != nullptr ? members.Find(update->node) : nullptr;
@@ -118,10 +91,7 @@ Status ValidateBeside(const paxos::MemberChange& change, const paxos::Configurat
       update->client_address.value_or(listed->client_address))
     return {paxos::ErrorCode::kInvalidArgument,
             "the peer address and the client address must differ"};
-  return CheckOthersReach({.node = update->node,
-                           .peer_address = update->peer_address.value_or(""),
-                           .client_address = update->client_address.value_or("")},
-                          members);
+  return paxos::net::detail::CheckChangeReaches(change, members.members);
 }
 
 }  // namespace lockservice

@@ -81,6 +81,12 @@ bool IsLoopback(const Address& address) {
   return IN6_IS_ADDR_LOOPBACK(&v6) || (IN6_IS_ADDR_V4MAPPED(&v6) && v6.s6_addr[12] == 127);
 }
 
+bool IsWildcard(const Address& address) {
+  in6_addr v6{};
+  return address.host == "0.0.0.0" ||
+         (::inet_pton(AF_INET6, address.host.c_str(), &v6) == 1 && IN6_IS_ADDR_UNSPECIFIED(&v6));
+}
+
 Result<std::vector<Address>> Resolve(const Address& address) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;

@@ -28,6 +28,8 @@ std::string ShortText(const Address& address);
 bool IsNumeric(const Address& address);
 // A numeric loopback address or "localhost": what may be served without encryption unasked.
 bool IsLoopback(const Address& address);
+// 0.0.0.0 or ::, on which a server listens at all of its addresses.
+bool IsWildcard(const Address& address);
 // The numeric addresses that the name stands for on this machine, in the order to try them: one at
 // least. kNotFound: nobody knows it. Blocks, perhaps for long.
 Result<std::vector<Address>> Resolve(const Address& address);

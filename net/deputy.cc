@@ -7,10 +7,13 @@
 
 namespace paxos::net {
 
-Deputy::Deputy(Loop loop, Duration patience)
+Deputy::Deputy(Loop loop, Duration patience, const sigset_t& signals)
     : loop_(std::move(loop)),
       patience_(patience),
-      thread_(paxos::detail::StartThread("q-standby", [this] { Watch(); })) {}
+      thread_(paxos::detail::StartThread("q-standby", [this, signals] {
+        ::pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+        Watch();
+      })) {}
 
 Deputy::~Deputy() {
   {

@@ -12,6 +12,7 @@
 #pragma once
 
 #include <condition_variable>
+#include <csignal>
 #include <cstdint>
 #include <functional>
 #include <mutex>
@@ -30,7 +31,8 @@ class Deputy {
     std::function<void()> wake{};
   };
 
-  Deputy(Loop loop, Duration patience);
+  // Unlike other threads of the library, it takes `signals`.
+  Deputy(Loop loop, Duration patience, const sigset_t& signals = {});
   // Not during an errand.
   ~Deputy();
   Deputy(const Deputy&) = delete;

@@ -37,11 +37,11 @@ void Reactor::RunWithStandby(const std::function<void()>& work) {
   is_held_up_ = false;
 }
 
-void Reactor::StartStandby() {
+void Reactor::StartStandby(const sigset_t& signals) {
   if (standby_) return;
   standby_.emplace(Deputy::Loop{.run_turn = [this] { return RunTurnOnStandby(); },
                                 .wake = [this] { inbox_->Post([] {}); }},
-                   patience_);
+                   patience_, signals);
 }
 
 bool Reactor::RunTurnOnStandby() {

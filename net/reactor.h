@@ -63,7 +63,7 @@ class Reactor {
   // Runs `work` at once, as an errand. Whatever the turns use must be in order meanwhile.
   void RunWithStandby(const std::function<void()>& work);
   // Otherwise the first errand does this. Throws std::system_error if there can be no thread.
-  void StartStandby();
+  void StartStandby(const sigset_t& signals = {});
   // Ends the standby, and drops the errands that wait.
   void DropErrands();
   // Drops the handlers of io(), while what they refer to is still there.

@@ -405,10 +405,10 @@ void Runtime::RunErrandThen(std::function<void()> errand, std::function<void()> 
 
 void Runtime::PrepareForErrands(const std::vector<int>& signals) {
   PAXOS_CHECK("RUNTIME", state_->hosting == nullptr);
-  state_->reactor->StartStandby();
   sigset_t blocked;
   ::sigemptyset(&blocked);
   for (const int signal : signals) ::sigaddset(&blocked, signal);
+  state_->reactor->StartStandby(blocked);
   ::pthread_sigmask(SIG_BLOCK, &blocked, nullptr);
 }
 

@@ -3,9 +3,11 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <array>
 #include <atomic>
 #include <cerrno>
 #include <csignal>
+#include <cstddef>
 #include <system_error>
 
 namespace paxos::net {
@@ -15,11 +17,29 @@ namespace {
 std::atomic<int> g_write_end = -1;
 static_assert(std::atomic<int>::is_always_lock_free);
 
+std::atomic<pid_t> g_owner = 0;
+std::array<struct sigaction, NSIG> g_replaced{};
+
+struct sigaction& ReplacedFor(int signal) {
+  return g_replaced[static_cast<std::size_t>(signal)];
+}
+
+// A forked child has this handler and the pipe too, but its signals are not the parent's.
 extern "C" void WriteSignal(int signal) {
   const int kept = errno;
-  const auto number = static_cast<unsigned char>(signal);
-  static_cast<void>(::write(g_write_end, &number, 1));
+  if (::getpid() == g_owner) {
+    const auto number = static_cast<unsigned char>(signal);
+    static_cast<void>(::write(g_write_end, &number, 1));
+  } else {
+    ::sigaction(signal, &ReplacedFor(signal), nullptr);
+    static_cast<void>(::raise(signal));
+  }
   errno = kept;
+}
+
+bool IsOurs(int signal) {
+  struct sigaction present {};
+  return ::sigaction(signal, nullptr, &present) == 0 && present.sa_handler == WriteSignal;
 }
 
 }  // namespace
@@ -30,8 +50,11 @@ Signals::Signals(std::function<void(int)> handler) : handler_(std::move(handler)
     throw std::system_error(errno, std::system_category(), "pipe2");
   read_end_ = ends[0];
   write_end_ = ends[1];
+  g_owner = ::getpid();
   g_write_end = write_end_;
 }
+
+bool Signals::IsTaken() { return g_write_end >= 0 && g_owner == ::getpid(); }
 
 Signals::Signals(detail::Descriptors& loop, std::function<void(int)> handler)
     : Signals(std::move(handler)) {
@@ -43,7 +66,8 @@ Signals::Signals(detail::Descriptors& loop, std::function<void(int)> handler)
 }
 
 Signals::~Signals() {
-  for (const int signal : signals_) std::signal(signal, SIG_DFL);
+  for (const int signal : signals_)
+    if (IsOurs(signal)) ::sigaction(signal, &ReplacedFor(signal), nullptr);
   g_write_end = -1;
   descriptor_.Forget();
   ::close(read_end_);
@@ -54,7 +78,9 @@ void Signals::Add(int signal) {
   struct sigaction action {};
   action.sa_handler = WriteSignal;
   ::sigfillset(&action.sa_mask);
-  if (::sigaction(signal, &action, nullptr) == 0) signals_.insert(signal);
+  action.sa_flags = SA_RESTART;  // it interrupts the program's own threads
+  if (IsOurs(signal) || ::sigaction(signal, &action, &ReplacedFor(signal)) == 0)
+    signals_.insert(signal);
 }
 
 void Signals::Read() {

@@ -16,10 +16,13 @@ class Signals {
   // `handler` is called from the loop with the number of each signal that came. Throws
   // std::system_error if the process is out of file descriptors.
   Signals(detail::Descriptors& loop, std::function<void(int)> handler);
-  // The signals do again what they do by default.
+  // Puts back the handlers that it has replaced, unless the program has set others since.
   ~Signals();
   Signals(const Signals&) = delete;
   Signals& operator=(const Signals&) = delete;
+
+  // Whether this process has one.
+  static bool IsTaken();
 
   void Add(int signal);
   void SetHandler(std::function<void(int)> handler) { handler_ = std::move(handler); }

@@ -413,6 +413,20 @@ void AddRefusedSnapshot(NodeStatus& status, const Status& why) {
              "Change the state or the program before the log is full");
 }
 
+void AddUnsavedSnapshot(NodeStatus& status, const Status& why) {
+  if (why.ok()) return;
+  AddWarning(status, Cause::kNoSnapshot,
+             "its last snapshot was not written, so its log is not cut: " + why.message(),
+             "Give it disk space or memory");
+}
+
+void AddUnloadedSnapshot(NodeStatus& status, const Status& why) {
+  if (why.ok()) return;
+  AddWarning(status, Cause::kNoSnapshot,
+             "it cannot take in the snapshot of a peer: " + why.message(),
+             "Remove the cause on this server, which tries again by itself");
+}
+
 // A fork comes first, since it forbids the replacement that other troubles ask for.
 ServerVerdict VerdictOfDirectory(const DirectoryFacts& facts) {
   using enum ServerState;

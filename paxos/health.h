@@ -71,6 +71,9 @@ void AddNotedFork(NodeStatus& status);
 void AddTooOldPeer(NodeStatus& status, NodeId peer, const Status& why);
 // [F1] Why the state machine does not save its state; ok if it does.
 void AddRefusedSnapshot(NodeStatus& status, const Status& why);
+// [F1] Why its own snapshot was not written, and why a peer's was not taken in; ok if they were.
+void AddUnsavedSnapshot(NodeStatus& status, const Status& why);
+void AddUnloadedSnapshot(NodeStatus& status, const Status& why);
 
 // What is known of a server from its directory alone.
 struct DirectoryFacts {

@@ -481,6 +481,8 @@ NodeStatus Node::status() const {
   status.durable = durable_;
   status.supported_machine_level = options().levels.machine;
   detail::AddRefusedSnapshot(status, snapshots_.refused().why);
+  detail::AddUnsavedSnapshot(status, snapshots_.unsaved());
+  detail::AddUnloadedSnapshot(status, snapshots_.unloaded());
   if (!applier_.has_replayed()) detail::SetVerdict(status, detail::VerdictOfReplay());
   if (failed()) {
     status.failure = failure_->ToString();

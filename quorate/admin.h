@@ -298,7 +298,7 @@ class AdminClient {
  private:
   explicit AdminClient(std::unique_ptr<detail::Surveyor> surveyor);
 
-  const std::unique_ptr<detail::Surveyor> surveyor_;
+  std::unique_ptr<detail::Surveyor> surveyor_;
 };
 
 struct Setup;

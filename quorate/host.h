@@ -250,7 +250,7 @@ class GroupsClient {
 
   explicit GroupsClient(std::unique_ptr<State> state);
 
-  const std::unique_ptr<State> state_;
+  std::unique_ptr<State> state_;
 };
 
 }  // namespace paxos::service

@@ -34,7 +34,8 @@ struct ServiceOptions {
   // The server's data directory. It holds all that the server knows, its addresses too.
   std::string directory{};
 
-  // SIGINT and SIGTERM stop the service. Only one service of a process may ask for this.
+  // SIGINT and SIGTERM stop the service, and the program's handlers are put back when it ends.
+  // Start refuses a second service or host of the process that asks for this.
   bool stops_at_signals = false;
 
   // A folder that IssueCertificate made for this server (certificates.h). All connections are

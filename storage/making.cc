@@ -101,8 +101,7 @@ Status EmptyUnusedDraft(const std::string& draft, FileSystem& files) {
 }
 
 Status MakeInSubfolder(const std::string& directory, const DiskToMake& disk, FileSystem& files) {
-  if (::chmod(directory.c_str(), 0700) != 0)
-    return SystemFailure("set mode 0700 of", directory, errno);
+  if (Status closed = CloseToOthers(directory); !closed.ok()) return closed;
   const std::string draft = directory + "/" + kDraftFolder;
   if (Status emptied = EmptyUnusedDraft(draft, files); !emptied.ok()) return emptied;
   Status status = WriteDraft(draft, disk, files);

@@ -39,8 +39,8 @@ const std::string kPosix = "<([a-z_0-9]+|sys/[a-z_0-9]+|arpa/inet|netinet/[a-z_0
 
 const std::vector<Part>& Parts() {
   static const std::vector<Part> parts = {
-      {"paxos/threads", Files({"paxos/(threads|wakeups)\\.h"}),
-       std::regex("\"paxos/threads\\.h\"|" + kPosix + "|" + kStd)},
+      {"paxos/threads", Files({"paxos/(threads|wakeups|forks)\\.h"}),
+       std::regex("\"paxos/(threads|forks)\\.h\"|" + kPosix + "|" + kStd)},
       {"paxos/large_string", Files({"paxos/large_string\\.cc"}),
        std::regex("\"paxos/.*|<(sys/mman|malloc)\\.h>|" + kStd)},
       {"paxos/stack", Files({"paxos/stack\\.cc"}), std::regex("\"paxos/.*|<pthread\\.h>|" + kStd)},
@@ -102,7 +102,7 @@ const std::vector<Part>& Parts() {
 // Headers of the standard library that bring threads or I/O into the core.
 const std::regex kImpureHeader(
     "<(thread|mutex|shared_mutex|condition_variable|future|semaphore|latch|barrier|stop_token|"
-    "iostream|fstream|filesystem)>|\"paxos/(threads|wakeups)\\.h\"");
+    "iostream|fstream|filesystem)>|\"paxos/(threads|wakeups|forks)\\.h\"");
 
 // They pull in half of Boost; the specific headers do not.
 const std::regex kUmbrellaHeader("<boost/(asio|beast)\\.hpp>");
@@ -120,7 +120,7 @@ struct Ban {
 const std::vector<Ban>& Bans() {
   static const std::vector<Ban> bans = {
       {Files({"paxos/.*", "sim/.*"})
-           .Except({"paxos/(threads|wakeups)\\.h", "paxos/typed/standard_types\\.h",
+           .Except({"paxos/(threads|wakeups|forks)\\.h", "paxos/typed/standard_types\\.h",
                     "paxos/typed/state/containers\\.h", "sim/locks/.*", "sim/paxsim/.*",
                     "sim/real/.*"}),
        {"system_clock", "rand(", "srand(", "random_device", "sleep_for", "sleep_until",

@@ -1,9 +1,6 @@
 #include "lockservice/client/session_thread_io.h"
 
-#include <pthread.h>
-
 #include <algorithm>
-#include <csignal>
 #include <limits>
 #include <memory>
 #include <utility>
@@ -21,18 +18,6 @@ namespace {
 
 // Whose loop the calling thread runs.
 thread_local const SessionThread* running = nullptr;
-
-// One more in a child than in its parent. getpid(2) would cost Lock::valid a system call.
-std::atomic<std::uint64_t> forks = 0;
-
-std::uint64_t CountForks() {
-  static pthread_once_t once = PTHREAD_ONCE_INIT;
-  pthread_once(&once, [] {
-    const int error = pthread_atfork(nullptr, nullptr, [] { ++forks; });
-    PAXOS_CHECK("CLIENT", error == 0, error);
-  });
-  return forks;
-}
 
 SessionOptions Seeded(SessionOptions options) {
   if (options.client.seed == 0) options.client.seed = paxos::net::DrawFromSystem();
@@ -97,7 +82,6 @@ std::stop_token StoppedToken() {
 
 SessionThread::SessionThread(SessionOptions options)
     : options_(Seeded(std::move(options))),
-      forks_(CountForks()),
       valid_until_(Instant::min().time_since_epoch().count()),
       link_(std::in_place, loop_.runtime(), WithoutCallsMax(options_.client),
             static_cast<ClientEvents&>(*this), options_.identity) {
@@ -182,13 +166,7 @@ CallResult SessionThread::Perform(Operation operation, const WaitOptions& wait,
       [&](auto on_end) { StartOperation(std::move(operation), wait, terms, on_end); });
 }
 
-// Signals are for the program's own threads, whichever of them waits for one; faults are whose they
-// are.
 void SessionThread::SetUpThread() {
-  sigset_t signals;
-  sigfillset(&signals);
-  for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL}) sigdelset(&signals, fault);
-  pthread_sigmask(SIG_SETMASK, &signals, nullptr);
   running = this;
   paxos::net::detail::LoopThreadMark() = false;  // a callback may call a Service, and wait
 }
@@ -202,7 +180,7 @@ void SessionThread::TearDown() {
 
 bool SessionThread::IsCurrent() const { return running == this; }
 
-bool SessionThread::IsInherited() const { return forks != forks_; }
+bool SessionThread::IsInherited() const { return owner_.IsInherited(); }
 
 void SessionThread::Begin(std::function<CallId(Client&, Instant)> begin) {
   Post([this, begin = std::move(begin)] { begin(link_->client(), Now()); });

@@ -16,6 +16,7 @@
 #include "lockservice/client/delivery.h"
 #include "lockservice/client/session_io.h"
 #include "net/loop.h"
+#include "paxos/forks.h"
 
 namespace lockservice {
 
@@ -125,7 +126,7 @@ class SessionThread final : public std::enable_shared_from_this<SessionThread>,
   bool Post(std::function<void()> function);
 
   const SessionOptions options_;
-  const std::uint64_t forks_;  // between the start of the program and the process that made this
+  const paxos::detail::OwningProcess owner_;
   std::atomic<std::uint64_t> last_owner_ = kCommandLineOwner.value();
   std::atomic<std::int64_t> valid_until_;
   std::atomic<std::int64_t> in_suspend_ = 0;  // what it counts with; written after it

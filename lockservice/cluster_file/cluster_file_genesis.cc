@@ -8,6 +8,8 @@
 #include <map>
 #include <string_view>
 
+#include "net/members/reach.h"
+
 namespace lockservice {
 
 using paxos::ErrorCode;
@@ -16,7 +18,6 @@ using paxos::net::Address;
 
 namespace {
 
-// Peers' addresses and clients' are judged apart: a cluster on one machine may serve others.
 struct Column {
   const char* what;
   Address ClusterNode::*address;
@@ -43,14 +44,6 @@ std::string CanonicalHost(const std::string& host) {
   if (name.ends_with('.')) name.pop_back();
   return name == "localhost" ? "127.0.0.1" : name;
 }
-
-bool IsWildcard(const Address& address) {
-  const std::string host = CanonicalHost(address.host);
-  return host == "0.0.0.0" || host == "::";
-}
-
-// Only processes of the same machine reach it.
-bool IsLocal(const Address& address) { return IsLoopback(address) || IsWildcard(address); }
 
 bool IsHost(std::string_view host) {
   return std::all_of(host.begin(), host.end(), [](unsigned char c) {
@@ -88,16 +81,6 @@ Status CheckDistinct(const ClusterFile& file) {
   return Status::Ok();
 }
 
-Status CheckReach(const ClusterFile& file, const Column& column) {
-  const auto is_local = [&](const ClusterNode& node) { return IsLocal(node.*column.address); };
-  const auto local = std::find_if(file.nodes.begin(), file.nodes.end(), is_local);
-  const auto far = std::find_if_not(file.nodes.begin(), file.nodes.end(), is_local);
-  if (local == file.nodes.end() || far == file.nodes.end()) return Status::Ok();
-  return InvalidGenesis(DescribeColumn(*local, column) +
-                        " is out of reach for other machines, such as that of " + far->name + " (" +
-                        ShortText((*far).*column.address) + "): name an address that they reach");
-}
-
 std::string WhyNotEven(std::size_t nodes) {
   const std::string lost = std::to_string((nodes - 1) / 2);
   return std::to_string(nodes) + " nodes bear the loss of " + lost + ", no more than " +
@@ -110,10 +93,11 @@ std::string WhyNotEven(std::size_t nodes) {
 Status CheckNewCluster(const ClusterFile& file) {
   if (Status hosts = CheckHosts(file); !hosts.ok()) return hosts;
   if (Status distinct = CheckDistinct(file); !distinct.ok()) return distinct;
-  for (const Column& column : kColumns) {
-    if (Status reach = CheckReach(file, column); !reach.ok()) return reach;
-  }
-  return Status::Ok();
+  std::vector<paxos::MemberInfo> founders;
+  founders.reserve(file.nodes.size());
+  for (const ClusterNode& node : file.nodes)
+    founders.push_back({node.id, node.name, ShortText(node.peer), ShortText(node.client)});
+  return paxos::net::detail::CheckFoundersReach(founders);
 }
 
 std::vector<std::string> WarningsAboutNewCluster(const ClusterFile& file) {

@@ -32,7 +32,7 @@ doors::OverviewOptions OverviewOf(const RunPlan& plan, const Protection& protect
 
 std::string ReachedAt(const doors::OpenDoor& door, const std::string& own_host) {
   paxos::net::Address address = door.address();
-  if (address.host == "0.0.0.0" || address.host == "::") address.host = own_host;
+  if (IsWildcard(address)) address.host = own_host;
   return ShortText(address);
 }
 

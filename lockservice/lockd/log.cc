@@ -22,12 +22,7 @@ class ErrorLinesSink final : public spdlog::sinks::base_sink<std::mutex> {
   void sink_it_(const spdlog::details::log_msg& message) override {
     spdlog::memory_buf_t text;
     formatter_->format(message, text);
-    std::string line(text.data(), text.size());
-    // Strangers' words may be in it: they make no lines of their own.
-    for (char& c : line) {
-      if (static_cast<unsigned char>(c) < ' ') c = ' ';
-    }
-    paxos::cli::ErrorLines().Write(std::move(line));
+    paxos::cli::WriteLogLine({text.data(), text.size()});
   }
   void flush_() override {}
 };

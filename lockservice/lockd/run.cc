@@ -21,6 +21,7 @@
 #include "lockservice/lockd/service_manager.h"
 #include "lockservice/lockd/upkeep.h"
 #include "lockservice/server/server_io.h"
+#include "net/members/reach.h"
 #include "net/runtime.h"
 #include "net/service/program/program.h"
 #include "net/service/shell.h"
@@ -237,17 +238,6 @@ ExitCode CannotStart(ExitCode code, const Status& why) {
   return code;
 }
 
-// Debian and Ubuntu map a machine's own name to 127.0.1.1.
-void WarnIfUnreachable(const Address& address) {
-  if (paxos::net::IsLoopback(address)) return;
-  const auto found = paxos::net::Resolve(address);
-  if (!found.has_value() || !paxos::net::IsLoopback(found->front())) return;
-  spdlog::warn(
-      "{} is {} here, which other machines do not reach: name another address with --listen-peer "
-      "and --listen-client",
-      ShortText(address), ShortText(found->front()));
-}
-
 // A low `ulimit -n` lowers the bounds without a flag. The doors of all servers are clients too.
 void TellOfBounds(const ServeFlags& flags, const RunPlan& plan) {
   constexpr std::size_t kRoomForDoors = 32;
@@ -302,7 +292,11 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   if (const char* warning = paxos::cli::UnoptimizedWarning()) spdlog::warn("{}", warning);
   TellOfBounds(flags, plan);
   lockd->TellOfBatching();
-  for (const Address& address : {plan.listen_peer, plan.listen_client}) WarnIfUnreachable(address);
+  using paxos::net::detail::WhyOutOfReach;
+  for (const std::string& why :
+       {WhyOutOfReach(plan.self.peer, plan.listen_peer, "--listen-peer"),
+        WhyOutOfReach(plan.self.client, plan.listen_client, "--listen-client")})
+    if (!why.empty()) spdlog::warn("{}", why);
   paxos::cli::LineWriter ready(flags.ready_fd, "lockd");
   ready.Write(lockd->ReadyLine());
   if (!ready.Flush(kReadyLineMax))
@@ -346,9 +340,7 @@ ExitCode Run(const ServeFlags& flags) {
   StartLog(plan->self.name, flags.log_level);
   if (Status shared = ShareFiles(flags, paxos::cli::RaiseFileLimit(), *plan); !shared.ok())
     return CannotStart(ExitCode::kConfig, shared);
-  const ExitCode code = RunNode(flags, *plan);
-  std::signal(SIGHUP, SIG_IGN);  // the runtime has restored the default, which would hide the code
-  return code;
+  return RunNode(flags, *plan);
 }
 
 }  // namespace lockservice

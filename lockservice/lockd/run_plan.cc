@@ -68,7 +68,7 @@ Status PlanRedis(const ServeFlags& flags, doors::RedisOptions& redis) {
   if (flags.redis_announce.empty()) return Status::Ok();
   const auto announced = paxos::net::ParseAddress(flags.redis_announce);
   if (!announced.has_value()) return announced.error().Annotate("--redis-announce");
-  if (announced->port == 0 || announced->host == "0.0.0.0" || announced->host == "::")
+  if (announced->port == 0 || IsWildcard(*announced))
     return {ErrorCode::kInvalidArgument,
             "--redis-announce: clients cannot connect to " + flags.redis_announce};
   redis.announced = ShortText(*announced);

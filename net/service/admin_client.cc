@@ -2,6 +2,7 @@
 #include <mutex>
 #include <set>
 #include <thread>
+#include <tuple>
 #include <utility>
 
 #include "net/runtime.h"
@@ -146,7 +147,9 @@ Result<std::unique_ptr<AdminClient>> AdminClient::Make(const ClientOptions& opti
 
 AdminClient::AdminClient(std::unique_ptr<Surveyor> surveyor) : surveyor_(std::move(surveyor)) {}
 
-AdminClient::~AdminClient() = default;
+AdminClient::~AdminClient() {
+  if (surveyor_->MustLeak()) std::ignore = surveyor_.release();
+}
 
 Result<Survey> AdminClient::TakeSurvey() const {
   auto survey = surveyor_->TakeUntil([](const Survey& /*any*/) { return Status::Ok(); });

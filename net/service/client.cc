@@ -7,8 +7,10 @@
 #include <vector>
 
 #include "net/loop.h"
+#include "net/paths.h"
 #include "net/service/client/inquiries.h"
 #include "net/service/client/read_route.h"
+#include "net/service/program/error_lines.h"
 #include "net/service/shortage.h"
 
 namespace paxos::service {
@@ -18,8 +20,10 @@ class Client::Running : public std::enable_shared_from_this<Running> {
  public:
   enum class Use : std::uint8_t { kCall, kRead };
 
-  Status Open(const ClientOptions& options, ClusterId cluster,
+  Status Open(ClientOptions options, ClusterId cluster,
               std::shared_ptr<detail::NearPort> near_port) {
+    options.tls = net::detail::AbsolutePath(options.tls);
+    cli::OpenStandardFiles();
     auto caller =
         Caller::Make(loop_.emplace(options.io).runtime(), options, cluster, std::move(near_port));
     if (!caller) return caller.error();
@@ -38,6 +42,7 @@ class Client::Running : public std::enable_shared_from_this<Running> {
 
   // What was posted before runs first, so each callback is called.
   void BeginToClose() {
+    if (owner_.IsInherited()) return;
     const std::lock_guard lock(mutex_);
     if (!std::exchange(is_open_, false)) return;
     PostInOrder([this] {
@@ -47,6 +52,7 @@ class Client::Running : public std::enable_shared_from_this<Running> {
   }
 
   void Close() {
+    if (owner_.MustLeak()) return;
     BeginToClose();
     if (loop_) loop_->Join();
   }
@@ -55,11 +61,8 @@ class Client::Running : public std::enable_shared_from_this<Running> {
   template <class T, class Begin>
   void Post(Callback<T> on_end, Begin begin, Use use = Use::kCall) {
     if (!on_end) on_end = Future<T>(log_).setter();
-    std::unique_lock lock(mutex_);
-    if (!is_open_) {
-      lock.unlock();
-      return on_end(ClientIsClosed());
-    }
+    const std::unique_lock lock = LockIfOpen();
+    if (!lock) return on_end(WhyClosed());
     PostInOrder([this, use, on_end = std::move(on_end), begin = std::move(begin)]() mutable {
       begin(CallerFor(use), std::move(on_end));
     });
@@ -72,9 +75,8 @@ class Client::Running : public std::enable_shared_from_this<Running> {
 
   net::Cancel Begin(Use use, std::function<net::Cancel(Caller* caller)> begin) {
     const auto cancel = std::make_shared<net::Cancel>();
-    std::unique_lock lock(mutex_);
-    if (!is_open_) {
-      lock.unlock();
+    const std::unique_lock lock = LockIfOpen();
+    if (!lock) {
       begin(nullptr);
       return [] {};
     }
@@ -105,13 +107,14 @@ class Client::Running : public std::enable_shared_from_this<Running> {
   }
 
   void NoteProgram(const std::string& shapes, std::uint32_t level) {
-    if (level <= level_of_program_) return;
+    if (level <= level_of_program_ || owner_.IsInherited()) return;
     const std::lock_guard lock(mutex_);
     if (level <= level_of_program_) return;
     shapes_of_program_ = &shapes;
     level_of_program_ = level;
   }
 
+  [[nodiscard]] bool MustLeak() const { return owner_.MustLeak(); }
   [[nodiscard]] const Log& log() const { return log_; }
   [[nodiscard]] const detail::ReadRoute& reads() const { return *reads_; }
 
@@ -134,6 +137,18 @@ class Client::Running : public std::enable_shared_from_this<Running> {
   // A turn runs a bounded number of posted functions, so each must be short.
   static constexpr std::size_t kBatchCallsMax = 64;
 
+  // A forked child may have inherited the mutex locked.
+  std::unique_lock<std::mutex> LockIfOpen() {
+    if (owner_.IsInherited()) return {};
+    std::unique_lock lock(mutex_);
+    if (!is_open_) lock.unlock();
+    return lock;
+  }
+
+  [[nodiscard]] Status WhyClosed() const {
+    return owner_.IsInherited() ? detail::BelongsToParent().WithoutEffect() : ClientIsClosed();
+  }
+
   Caller& CallerFor(Use use) {
     if (use == Use::kCall) return *caller_;
     Caller& reader = reads_->Choose();
@@ -143,8 +158,7 @@ class Client::Running : public std::enable_shared_from_this<Running> {
 
   // Closing ends every operation anyway.
   void PostCancel(net::Cancel cancel) {
-    const std::lock_guard lock(mutex_);
-    if (is_open_) PostInOrder(std::move(cancel));
+    if (const std::unique_lock lock = LockIfOpen()) PostInOrder(std::move(cancel));
   }
 
   // With the mutex. What is submitted later must not join an earlier batch.
@@ -156,11 +170,8 @@ class Client::Running : public std::enable_shared_from_this<Running> {
   // A batch is posted with its first call, and takes more until the loop gets to it.
   void AddToBatch(Submitted&& submitted) {
     if (!submitted.on_end) submitted.on_end = Future<std::string>(log_).setter();
-    std::unique_lock lock(mutex_);
-    if (!is_open_) {
-      lock.unlock();
-      return submitted.on_end(ClientIsClosed());
-    }
+    const std::unique_lock lock = LockIfOpen();
+    if (!lock) return submitted.on_end(WhyClosed());
     if (open_batch_ == nullptr || open_batch_->size() == kBatchCallsMax ||
         open_bytes_ >= paxos::detail::kBatchBytesMax) {
       open_bytes_ = 0;
@@ -192,6 +203,7 @@ class Client::Running : public std::enable_shared_from_this<Running> {
     }
   }
 
+  const paxos::detail::OwningProcess owner_;
   std::optional<net::detail::Loop> loop_;
   Log log_;
   Duration timeout_{};
@@ -213,7 +225,10 @@ Result<std::unique_ptr<Client>> Client::Make(const ClientOptions& options) try {
   return detail::StatusOfShortage("start the client", error);
 }
 
-Client::Client() : running_(std::make_shared<Running>()) {}
+Client::Client()
+    : running_(new Running, [](Running* running) {
+        if (!running->MustLeak()) delete running;
+      }) {}
 
 Client::~Client() { Close(); }
 

@@ -19,6 +19,12 @@ Status WouldWaitForItself() {
       .WithReason(ErrorReason::kGoesOn);
 }
 
+Status detail::BelongsToParent() {
+  return {
+      ErrorCode::kUnavailable,
+      "this process is a forked child, and the object belongs to its parent: make one of your own"};
+}
+
 void ReportUnread(const Log& log, const Status& error) {
   if (!log) return;
   log(Severity::kWarning,

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "net/service/log.h"
+#include "paxos/forks.h"
 #include "paxos/time.h"
 #include "quorate/result.h"
 
@@ -35,6 +36,10 @@ class LoopThread {
 // Whether this thread runs the loop of a service or of a client, or the io_context of either.
 bool IsLoopThread();
 Status WouldWaitForItself();
+namespace detail {
+// What a forked child is told by the objects of its parent.
+Status BelongsToParent();
+}  // namespace detail
 void ReportUnread(const Log& log, const Status& error);
 
 template <class T>
@@ -43,8 +48,10 @@ class [[nodiscard]] Future {
   // An error that nobody has read goes to `log`.
   explicit Future(Log log) : state_(std::make_shared<State>(std::move(log))) {}
 
-  // Waits for the result. Where IsLoopThread, it does not wait, and gives an error.
+  // Waits for the result. Where IsLoopThread, it does not wait, and gives an error. A forked child
+  // gets only an error from its parent's futures.
   Result<T> get() const {
+    if (state_->owner.IsInherited()) return detail::BelongsToParent();
     std::unique_lock lock(state_->mutex);
     if (!state_->result && IsLoopThread()) return WouldWaitForItself();
     state_->is_set.wait(lock, [&] { return state_->result.has_value(); });
@@ -55,6 +62,7 @@ class [[nodiscard]] Future {
   // Whether the result has come within that time. A caller that gives up then has dealt with the
   // failure, so nothing is logged.
   [[nodiscard]] bool wait_for(Duration time) const {
+    if (state_->owner.IsInherited()) return true;
     std::unique_lock lock(state_->mutex);
     const bool has_come =
         state_->is_set.wait_for(lock, time, [&] { return state_->result.has_value(); });
@@ -75,10 +83,11 @@ class [[nodiscard]] Future {
   struct State {
     explicit State(Log to) : log(std::move(to)) {}
     ~State() {
-      if (result && !result->has_value() && !is_read && !is_given_up)
+      if (result && !result->has_value() && !is_read && !is_given_up && !owner.IsInherited())
         ReportUnread(log, result->error());
     }
 
+    const paxos::detail::OwningProcess owner;
     const Log log;
     std::mutex mutex;
     std::condition_variable is_set;

@@ -3,12 +3,15 @@
 #include <map>
 #include <optional>
 #include <system_error>
+#include <tuple>
 #include <utility>
 
+#include "net/paths.h"
 #include "net/service/client/caller.h"
 #include "net/service/client/shared_connections.h"
 #include "net/service/host/directory.h"
 #include "net/service/names.h"
+#include "net/service/program/error_lines.h"
 #include "net/service/shortage.h"
 #include "paxos/threads.h"
 #include "quorate/host.h"
@@ -44,6 +47,7 @@ struct ClientsThread {
 }  // namespace detail
 
 struct GroupsClient::State {
+  const paxos::detail::OwningProcess owner;
   std::optional<detail::ClientsThread> thread;
   ClientOptions options;
   paxos::detail::Mutex mutex;
@@ -62,6 +66,8 @@ Result<std::unique_ptr<GroupsClient>> GroupsClient::Make(const ClientOptions& op
   if (!tls) return tls.error();
   auto state = std::make_unique<State>();
   state->options = options;
+  state->options.tls = net::detail::AbsolutePath(options.tls);
+  cli::OpenStandardFiles();
   if (options.io == nullptr) state->options.io = &state->thread.emplace().io;
   const auto trunks = net::detail::Trunks::Start(*state->options.io, {.tls = *tls});
   if (!trunks) return trunks.error();
@@ -76,6 +82,10 @@ GroupsClient::GroupsClient(std::unique_ptr<State> state) : state_(std::move(stat
 
 // The last callbacks of one group may use the client of another, so all are closed before any goes.
 GroupsClient::~GroupsClient() {
+  if (state_->owner.MustLeak()) {
+    std::ignore = state_.release();
+    return;
+  }
   paxos::detail::MutexLock lock(state_->mutex);
   state_->is_closed = true;
   const auto clients = std::move(state_->clients);
@@ -85,6 +95,7 @@ GroupsClient::~GroupsClient() {
 }
 
 Result<Client*> GroupsClient::Of(const std::string& group) {
+  if (state_->owner.IsInherited()) return detail::BelongsToParent().WithoutEffect();
   const paxos::detail::MutexLock lock(state_->mutex);
   if (state_->is_closed) return ClientIsClosed();
   if (const auto found = state_->clients.find(group); found != state_->clients.end())

@@ -4,9 +4,11 @@
 #include <csignal>
 #include <optional>
 #include <system_error>
+#include <tuple>
 #include <utility>
 
 #include "net/loop.h"
+#include "net/paths.h"
 #include "net/service/admin/monitor_port.h"
 #include "net/service/host/directory.h"
 #include "net/service/host/gossip.h"
@@ -17,6 +19,7 @@
 #include "net/service/host/host_port.h"
 #include "net/service/host/spread.h"
 #include "net/service/names.h"
+#include "net/service/program/error_lines.h"
 #include "net/service/server/protection.h"
 #include "net/service/server/service_launch.h"
 #include "net/service/shortage.h"
@@ -49,7 +52,9 @@ Status CheckHostOptions(const HostOptions& options) {
   return Status::Ok();
 }
 
-HostOptions WithHostLog(HostOptions options) {
+HostOptions CompletedForHost(HostOptions options) {
+  options.directory = net::detail::AbsolutePath(options.directory);
+  options.tls = net::detail::AbsolutePath(options.tls);
   if (!options.log) options.log = [](Severity /*severity*/, const std::string& /*line*/) {};
   return options;
 }
@@ -83,11 +88,13 @@ class Host::Running {
   Running& operator=(const Running&) = delete;
 
   Status Open() {
-    Status status = CheckAddresses({.tls = options_.tls,
-                                    .trusts_network = options_.trusts_network,
-                                    .peer_listen = options_.peer_listen,
-                                    .client_listen = options_.client_listen},
-                                   self_);
+    const ServiceOptions ports{.tls = options_.tls,
+                               .trusts_network = options_.trusts_network,
+                               .peer_listen = options_.peer_listen,
+                               .client_listen = options_.client_listen,
+                               .log = detail::WithoutExceptions(options_.log)};
+    Status status = CheckAddresses(ports, self_);
+    if (status.ok() && options_.stops_at_signals) status = detail::CheckSignalsAreFree();
     if (status.ok()) status = directory_.Open();
     if (status.ok()) status = CheckName();
     if (status.ok()) status = network_->ListenForPeers();
@@ -106,6 +113,7 @@ class Host::Running {
         port_.emplace(loop_, launcher_.host(), supervisor_.get(), gossip_->has_listened()).Open();
     if (status.ok() && !options_.http.empty()) status = OpenMonitor();
     if (!status.ok()) return status;
+    detail::WarnIfOutOfReach(ports, self_);
     if (options_.stops_at_signals)
       loop_.runtime().OnSignals({SIGINT, SIGTERM}, [this](int /*signal*/) { groups_->Stop(); });
     if (options_.spreads_leaders) SpreadLeaders();
@@ -124,6 +132,7 @@ class Host::Running {
   template <class Start>
   Result<std::unique_ptr<Service>> Launch(const std::string& group, const ServiceOptions& options,
                                           Start start) {
+    if (owner_.IsInherited()) return detail::BelongsToParent().WithoutEffect();
     if (supervisor_) {
       return AboutGroup(group, {ErrorCode::kInvalidArgument,
                                 "a host with make_machine starts its groups itself: see "
@@ -141,9 +150,11 @@ class Host::Running {
   }
 
   [[nodiscard]] std::map<std::string, detail::ServerMetrics> Measure() const {
+    if (owner_.IsInherited()) return {};
     return groups_->Measure(supervisor_ ? Shown::kAll : Shown::kServices).groups;
   }
 
+  [[nodiscard]] const paxos::detail::OwningProcess& owner() const { return owner_; }
   [[nodiscard]] const detail::Launcher& launcher() const { return launcher_; }
   // Null without a factory.
   [[nodiscard]] detail::Supervisor* supervisor() { return supervisor_.get(); }
@@ -230,6 +241,7 @@ class Host::Running {
       groups_->HandOver(group, to);
   }
 
+  const paxos::detail::OwningProcess owner_;
   const HostOptions options_;  // with a log and both addresses
   const MemberInfo self_;
   detail::HostDirectory directory_;
@@ -265,9 +277,10 @@ Result<std::unique_ptr<Host>> Host::Open(const HostOptions& options) {
   if (Status checked = CheckHostOptions(options); !checked.ok()) return checked;
   const Result<MemberInfo> self = ParseServer(options.self);
   if (!self) return self.error().Annotate("HostOptions::self");
-  HostOptions whole = WithHostLog(options);
+  HostOptions whole = CompletedForHost(options);
   if (whole.peer_listen.empty()) whole.peer_listen = self->peer_address;
   if (whole.client_listen.empty()) whole.client_listen = self->client_address;
+  cli::OpenStandardFiles();
   detail::RaiseDescriptorLimit(options);
   try {
     auto running = std::make_unique<Running>(whole, *self);
@@ -280,10 +293,10 @@ Result<std::unique_ptr<Host>> Host::Open(const HostOptions& options) {
 
 Status Host::FlushJournal(const HostOptions& options) {
   if (Status checked = CheckHostOptions(options); !checked.ok()) return checked;
-  detail::HostDirectory directory(options.directory);
+  const HostOptions whole = CompletedForHost(options);
+  detail::HostDirectory directory(whole.directory);
   if (const auto groups = directory.List(); !groups)
     return groups.error().Annotate(options.directory + " is no host's directory");
-  const HostOptions whole = WithHostLog(options);
   detail::HostJournal journal(whole, directory);
   Status status = directory.Open();
   if (status.ok()) status = journal.Open([](const Status& /*why*/) {});
@@ -292,10 +305,13 @@ Status Host::FlushJournal(const HostOptions& options) {
 
 Host::Host(std::unique_ptr<Running> running) : running_(std::move(running)) {}
 
-Host::~Host() = default;
+Host::~Host() {
+  if (running_->owner().MustLeak()) std::ignore = running_.release();
+}
 
 Status Host::Init(const std::string& group, const std::vector<std::string>& servers,
                   const ServiceOptions& options) {
+  if (running_->owner().IsInherited()) return detail::BelongsToParent().WithoutEffect();
   if (detail::Supervisor* supervisor = running_->supervisor())
     return AboutGroup(group, supervisor->Run(group, [&](auto& one) { return one.Init(servers); }));
   const detail::Launcher& launcher = running_->launcher();
@@ -331,10 +347,12 @@ Result<std::unique_ptr<Service>> Host::Join(const std::string& group, Joining jo
 
 std::shared_ptr<Service> Host::ServiceOf(const std::string& group) const {
   const detail::Supervisor* const supervisor = running_->supervisor();
-  return supervisor != nullptr ? supervisor->ServiceOf(group) : nullptr;
+  return supervisor != nullptr && !running_->owner().IsInherited() ? supervisor->ServiceOf(group)
+                                                                   : nullptr;
 }
 
 Status Host::Delete(const std::string& group) {
+  if (running_->owner().IsInherited()) return detail::BelongsToParent().WithoutEffect();
   if (detail::Supervisor* supervisor = running_->supervisor())
     return AboutGroup(group, supervisor->Run(group, &detail::SupervisedGroup::Delete));
   return AboutGroup(group, running_->launcher().Delete(group));
@@ -355,9 +373,12 @@ std::map<std::string, ServerVerdict> Host::verdicts() const {
   return all;
 }
 
-void Host::Stop() { running_->groups().Stop(); }
+void Host::Stop() {
+  if (!running_->owner().IsInherited()) running_->groups().Stop();
+}
 
 Status Host::Wait() {
+  if (running_->owner().IsInherited()) return detail::BelongsToParent().WithoutEffect();
   if (Status may = detail::CheckMayWait(); !may.ok()) return may;
   running_->groups().Wait();
   return running_->journal().Outcome();

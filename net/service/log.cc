@@ -2,10 +2,10 @@
 
 #include <array>
 #include <chrono>
-#include <cstdio>
 #include <ctime>
 
 #include "net/encodings.h"
+#include "net/service/program/error_lines.h"
 
 namespace paxos::service {
 
@@ -17,8 +17,8 @@ void LogToStderr(Severity severity, const std::string& line) {
   std::tm utc{};
   std::array<char, 32> time{};
   static_cast<void>(std::strftime(time.data(), time.size(), "%FT%T", gmtime_r(&seconds, &utc)));
-  static_cast<void>(std::fprintf(stderr, "%s.%03dZ %s: %s\n", time.data(), static_cast<int>(millis),
-                                 kSeverities.at(static_cast<std::size_t>(severity)), line.c_str()));
+  cli::WriteLogLine(std::string(time.data()) + "." + std::to_string(1000 + millis).substr(1) +
+                    "Z " + kSeverities.at(static_cast<std::size_t>(severity)) + ": " + line);
 }
 
 Log detail::InUtf8(Log log) {

@@ -4,6 +4,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <future>
+#include <tuple>
 #include <utility>
 
 #include "net/service/server/admission.h"
@@ -157,7 +158,10 @@ Status Service::BecomeMember(const Setup& setup, const Log& log) {
 Service::Service() = default;
 
 // Its client goes first, since it needs a server to close its session.
-Service::~Service() { Close(); }
+Service::~Service() {
+  Close();
+  if (server_ != nullptr && server_->MustLeak()) std::ignore = server_.release();
+}
 
 NodeStatus Service::status() const { return server_->status(); }
 
@@ -170,6 +174,7 @@ Status Service::Wait() {
     return {ErrorCode::kInvalidArgument, "Wait was called in a callback or in the state machine"};
   std::optional<Status> outcome;
   while (!outcome) outcome = server_->WaitFor(std::chrono::hours{1});
+  if (!outcome->ok()) cli::FlushErrorLines();  // the program may end without an exit
   return *outcome;
 }
 

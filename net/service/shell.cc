@@ -266,8 +266,7 @@ void Shell::OnRestored(const SnapshotInfo& snapshot) {
 }
 
 void Shell::OnSnapshotLost(const Status& why) {
-  options_.log(Severity::kWarning,
-               "no snapshot, and so the log grows until the next try: " + why.ToString());
+  options_.log(Severity::kWarning, "no snapshot, until the next try: " + why.ToString());
 }
 
 void Shell::LogSlowTurns() { report_->LogSlowTurns(); }

@@ -163,6 +163,7 @@ void ListeningSocket::CloseSocket() {
   const int fd = std::exchange(fd_, -1);
   if (fd < 0) return;
   descriptor_.Forget();
+  if (!owner_.IsInherited()) ::shutdown(fd, SHUT_RD);  // or a forked child would keep the port
   ::close(fd);
 }
 

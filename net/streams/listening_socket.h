@@ -13,6 +13,7 @@
 #include "net/address.h"
 #include "net/descriptors.h"
 #include "net/runtime.h"
+#include "paxos/forks.h"
 #include "quorate/result.h"
 
 namespace paxos::net {
@@ -88,6 +89,7 @@ class ListeningSocket final : public std::enable_shared_from_this<ListeningSocke
 
   Runtime& runtime_;
   ListeningOptions options_;
+  const paxos::detail::OwningProcess owner_;
   int fd_ = -1;
   detail::Descriptor descriptor_;
   Timer pause_;

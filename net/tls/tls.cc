@@ -1,6 +1,7 @@
 #include "net/tls/tls.h"
 
 #include <fcntl.h>
+#include <openssl/crypto.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -13,6 +14,7 @@
 #include <sstream>
 #include <utility>
 
+#include "net/paths.h"
 #include "net/socket.h"
 #include "net/tls/context.h"
 
@@ -152,7 +154,10 @@ Result<std::shared_ptr<Tls>> Tls::Load(const TlsFiles& files) {
   if (files.certificate.empty() != files.key.empty())
     return Status(ErrorCode::kInvalidArgument, "give both a certificate and its key, or neither");
   auto state = std::make_shared<State>();
-  state->files = files;
+  state->files = {detail::AbsolutePath(files.authorities), detail::AbsolutePath(files.certificate),
+                  detail::AbsolutePath(files.key)};
+  // Otherwise OpenSSL frees itself at exit, while our threads or a global's destructor use it.
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   std::shared_ptr<Tls> tls(new Tls(std::move(state)));
   if (Status loaded = tls->Reload(); !loaded.ok()) return loaded;
   return tls;

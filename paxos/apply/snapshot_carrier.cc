@@ -183,24 +183,36 @@ DamageStatus SnapshotCarrier::damage(const Replica& replica) const {
 void SnapshotCarrier::OnSaved(const SnapshotInfo& snapshot) {
   saved_.push_back(snapshot);
   if (snapshot.bytes > 0) refused_ = {};
+  unsaved_ = {};
 }
 
 void SnapshotCarrier::OnLost(Replica& replica, Instant now, Slot mark, const Status& why) {
-  const bool is_refused = why.code() == ErrorCode::kInternal && replica.compaction().IsTaking(mark);
+  const bool is_own = replica.compaction().IsTaking(mark);
+  const bool is_refused = why.code() == ErrorCode::kInternal && is_own;
   const bool is_harmless = why.reason() == ErrorReason::kNotComparable;
   replica.OnSnapshotLost(now, mark);
   if (why.code() == ErrorCode::kTimeout || is_harmless) replica.OnSnapshotTimedOut();
   if (is_refused || is_harmless) refused_ = {mark, why};
   if (is_harmless) return;
   if (is_refused) replica.AskForSnapshot();  // so the verdict ends when the state fits again
+  if (is_own) unsaved_ = is_refused ? Status::Ok() : why;
+  if (!is_own) unloaded_ = {mark, why};
   failure_ = why;
   is_loss_new_ = true;
+}
+
+// A snapshot that was for a backup or a peer may never be tried again.
+void SnapshotCarrier::ForgetPastLosses(const Replica& replica, Instant now) {
+  const Compaction& log = replica.compaction();
+  if (!unsaved_.ok() && !log.IsTaking() && !log.IsPausing(now)) unsaved_ = {};
+  if (!unloaded_.why.ok() && unloaded_.mark <= replica.learner().reached()) unloaded_ = {};
 }
 
 // The state must not jump while anything of before waits for it. This starves no snapshot: if
 // slots keep coming, the log overtakes the snapshot, which is then dropped.
 bool SnapshotCarrier::TakeInSaved(Replica& replica, Instant now, const Applier& applier,
                                   const Backlog& backlog) {
+  ForgetPastLosses(replica, now);
   if (backlog.IsRestoring() || applier.IsLent()) return false;
   if (!loader_.IsIdle()) {
     const bool would_jump = loader_.snapshot().mark > replica.learner().reached();
@@ -236,6 +248,7 @@ bool SnapshotCarrier::TakeInLoaded(Replica& replica, Instant now) {
     if (snapshot == replica.compaction().newest())
       next_reload_ = now + kBetweenReloads + TimeToHandle(snapshot);
     if (!is_reloading_) OnLost(replica, now, snapshot.mark, status);
+    if (is_reloading_ && !status.ok()) unloaded_ = {snapshot.mark, status};
     return true;
   }
   is_loaded_told_ = true;

@@ -67,10 +67,15 @@ class SnapshotCarrier {
   bool TakeNewLoss() { return std::exchange(is_loss_new_, false); }
   // The last snapshot that the state machine itself has refused, unless a later one was saved.
   [[nodiscard]] const RefusedSnapshot& refused() const { return refused_; }
+  // Why the last try to write its own snapshot has failed, until the pause after that is over.
+  [[nodiscard]] const Status& unsaved() const { return unsaved_; }
+  // Why the last snapshot of a peer was not stored or loaded, until the node has come so far.
+  [[nodiscard]] const Status& unloaded() const { return unloaded_.why; }
 
  private:
   Status Restore(Applier& applier, const SnapshotInfo& snapshot);
   Status BeginChanges();
+  void ForgetPastLosses(const Replica& replica, Instant now);
   bool Load(const SnapshotInfo& snapshot);
   bool TakeInLoaded(Replica& replica, Instant now);
 
@@ -88,6 +93,8 @@ class SnapshotCarrier {
   bool is_reloading_ = false;
   Status failure_;
   RefusedSnapshot refused_;
+  Status unsaved_;
+  RefusedSnapshot unloaded_;
   bool is_loss_new_ = false;
   bool prefers_log_ = false;
   DamageStatus damage_;

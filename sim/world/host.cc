@@ -9,6 +9,7 @@
 #include "sim/faults/program_versions.h"
 #include "sim/faults/read_leases.h"
 #include "sim/judges/upgrades.h"
+#include "sim/judges/violation.h"
 #include "sim/members/wishes.h"
 #include "sim/world/host_outputs.h"
 
@@ -426,7 +427,15 @@ void Host::OnSnapshotReceived(const SnapshotInfo& snapshot, std::uint64_t bytes)
 
 void Host::OnSnapshotLost(Slot mark, const Status& why) {
   Note(EventKind::kSnapshot, Text{"lost"});
-  Input([mark, why](Program& program) { program.node().OnSnapshotLost(mark, why); });
+  Input([mark, why](Program& program) {
+    Node& node = program.node();
+    node.OnSnapshotLost(mark, why);
+    if (node.failed() || why.reason() == ErrorReason::kNotComparable) return;
+    PAXOS_CHECK("F1",
+                node.status().role == NodeRole::kStarting ||
+                    node.status().verdict.Has(VerdictCause::kNoSnapshot),
+                Verbatim{"the status hides a lost snapshot"}, mark, why);
+  });
 }
 
 void Host::OnWorkDone() {

@@ -32,6 +32,10 @@ Result<std::unique_ptr<DirectoryLock>> DirectoryLock::Take(const std::string& di
   return Status(ErrorCode::kIo, "lock data directory " + directory + ": " + Reason(errno));
 }
 
-DirectoryLock::~DirectoryLock() { ::close(fd_); }
+// A forked child has the descriptor too, and would keep the lock.
+DirectoryLock::~DirectoryLock() {
+  if (!owner_.IsInherited()) ::flock(fd_, LOCK_UN);
+  ::close(fd_);
+}
 
 }  // namespace paxos::storage

@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "paxos/forks.h"
 #include "quorate/result.h"
 
 namespace paxos::storage {
@@ -21,6 +22,7 @@ class DirectoryLock {
  private:
   explicit DirectoryLock(int fd) : fd_(fd) {}
 
+  const paxos::detail::OwningProcess owner_;
   int fd_;
 };
 

@@ -191,8 +191,10 @@ leveldb::Status DurableEnv::RemoveFile(const std::string& path) {
   return ToLevelDb(files_.Remove(path));
 }
 
-// LevelDB starts its own thread, which would have the name of whichever thread needed it first.
+// LevelDB starts its own thread, which would have the name and the signals of whichever thread
+// needed it first.
 void DurableEnv::Schedule(void (*work)(void*), void* argument) {
+  const paxos::detail::BlockedSignals blocked;
   EnvWrapper::Schedule([](void* /*none*/) { paxos::detail::NameThisThread("q-leveldb"); }, nullptr);
   EnvWrapper::Schedule(work, argument);
 }

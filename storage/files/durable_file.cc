@@ -1,6 +1,7 @@
 #include "storage/files/durable_file.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <utility>
 
@@ -15,8 +16,8 @@ constexpr std::size_t kBufferBytes = 256 * 1024;
 constexpr std::uint64_t kSmallSyncBytes = 64 * 1024;
 
 std::string_view Zeros() {
-  static const std::string zeros(64 * 1024, '\0');
-  return zeros;
+  static std::array<char, std::size_t{64} << 10> zeros{};  // a string would be freed at exit
+  return {zeros.data(), zeros.size()};
 }
 
 constexpr std::uint64_t RoundUpToBlock(std::uint64_t bytes) {

@@ -121,8 +121,8 @@ Status SystemFailure(const char* call, const std::string& path, int code) {
 }
 
 FileSystem& FileSystem::Posix() {
-  static PosixFileSystem posix;
-  return posix;
+  static auto* const posix = new PosixFileSystem;  // a global service outlives a static
+  return *posix;
 }
 
 std::string DirectoryOf(const std::string& path) {

@@ -1,5 +1,8 @@
 #include "storage/files/folders.h"
 
+#include <sys/stat.h>
+
+#include <cerrno>
 #include <filesystem>
 #include <system_error>
 
@@ -14,6 +17,20 @@ Status ProvideFolder(const std::string& path, FileSystem& files) {
   // else has made may be unreadable or read-only.
   const Status synced = files.SyncDirectory(DirectoryOf(path));
   return *was_there ? Status::Ok() : synced;
+}
+
+Status CloseToOthers(const std::string& path) {
+  if (::chmod(path.c_str(), 0700) == 0) return Status::Ok();
+  const int error = errno;
+  struct ::stat about = {};
+  if (error != EPERM || ::stat(path.c_str(), &about) != 0)
+    return SystemFailure("set mode 0700 of", path, error);
+  if ((about.st_mode & (S_IWGRP | S_IWOTH)) == S_IWGRP) return Status::Ok();
+  const bool is_open = (about.st_mode & S_IWOTH) != 0;
+  return {ErrorCode::kNotPermitted,
+          path + " belongs to another user" +
+              (is_open ? ", and everybody may write to it: name a new folder inside it"
+                       : ": make this user its owner, or let this user's group write to it")};
 }
 
 Status RemoveFolder(const std::string& path) {

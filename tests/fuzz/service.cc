@@ -52,9 +52,9 @@ class LoneServer {
     const std::string self =
         "a=127.0.0.1:" + std::to_string(ports[0]) + ",127.0.0.1:" + std::to_string(ports[1]);
     PAXOS_CHECK("FUZZ", Service::Init(options, {"fuzz", "a", {self}}).ok());
-    server_ =
-        *Server::Start(runtime_, detail::LaunchOptions(options), *ReadSetup(options.directory),
-                       machine_, [](const Status& why) { PAXOS_CHECK("FUZZ", why.ok(), why); });
+    server_ = *Server::Start(
+        runtime_, detail::LaunchOptions(options), *ReadSetup(options.directory), machine_,
+        [](Ending /*ending*/, const Status& why) { PAXOS_CHECK("FUZZ", why.ok(), why); });
   }
   ~LoneServer() {
     server_.reset();

@@ -525,6 +525,15 @@ TEST_F(NodeTest, AFailedWriteIsFinal) {
   EXPECT_EQ(node_->next_wakeup(), kNever);
 }
 
+TEST_F(NodeTest, F1_APeersSnapshotThatDoesNotLoadIsToldUntilTheNodeHasComeSoFar) {
+  node_->OnSnapshotSaved(Describe({.mark = S(1)}, "state"));  // reading it fails
+  Drain();
+  EXPECT_NE(node_->status().verdict.reason.find("a bad block"), std::string::npos);
+  Receive(n2, ChosenRange{{{S(1), v}}});
+  Drain();
+  EXPECT_FALSE(node_->status().verdict.Has(VerdictCause::kNoSnapshot));
+}
+
 TEST_F(NodeTest, WhatWasAskedInTheTurnOfAFailureIsNotWritten) {
   Receive(n2, Accept{B(1, 2), S(1), {}, v});
   node_->OnWriteFailed({ErrorCode::kIo, "disk full"});
@@ -934,6 +943,17 @@ TEST_F(DamagedSnapshotTest, F1_AnIdleNodeWritesItAgainAndServesIt) {
   EXPECT_TRUE(std::holds_alternative<SnapshotPart>(disk_.sent.back().message));
   EXPECT_EQ(disk_.saving.size(), 1U);
   EXPECT_TRUE(disk_.named.empty());
+}
+
+TEST_F(DamagedSnapshotTest, F1_ASnapshotThatWasNotWrittenIsToldUntilOneIs) {
+  Receive(FetchSnapshot{stored_, 0});
+  node_->OnSnapshotLost(S(5), {ErrorCode::kIo, "no room"});
+  node_->Drain(now_);
+  EXPECT_NE(node_->status().verdict.reason.find("no room"), std::string::npos);
+  node_->OnTime(now_ += 1min);
+  node_->Drain(now_);
+  FinishSaving();
+  EXPECT_FALSE(node_->status().verdict.Has(VerdictCause::kNoSnapshot));
 }
 
 TEST_F(DamagedSnapshotTest, F1_ANodeThatHasGoneOnOffersALaterOne) {

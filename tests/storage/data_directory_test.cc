@@ -269,6 +269,21 @@ class OrdinaryUser {
   const ::uid_t before_ = ::geteuid();
 };
 
+TEST_F(DataDirectoryTest, TakesAVolumeOfAnotherUserUnlessEverybodyMayWrite) {
+  if (::geteuid() != 0) GTEST_SKIP() << "only root makes a folder of another user";
+  fs::create_directory(directory_);
+  fs::permissions(temp_ / "", fs::perms{0755});
+  fs::permissions(directory_, fs::perms{0777});
+  {
+    const OrdinaryUser user;
+    EXPECT_NE(Init().message().find("a new folder inside it"), std::string::npos);
+  }
+  fs::permissions(directory_, fs::perms{02775});
+  const OrdinaryUser user;
+  ASSERT_EQ(Init(), Status::Ok());
+  EXPECT_EQ(Open(), Status::Ok());
+}
+
 // As after a start by root, which leaves files that only root can read.
 TEST(OpenStorageTest, AFileOfAnotherUserIsNoFailedDisk) {
   const OrdinaryUser user;

@@ -63,6 +63,7 @@ Status JoinDirectory::Lock() {
 }
 
 Status JoinDirectory::Begin(const JoinFile& file) {
+  if (Status closed = paxos::storage::detail::CloseToOthers(path_); !closed.ok()) return closed;
   if (!IsPresent(PendingPath(path_))) {  // then joining/ has nothing but empty leftovers
     if (Status cleared = GiveUp(); !cleared.ok()) return cleared;
   }
@@ -99,8 +100,7 @@ Status JoinDirectory::MoveOldDiskAside(const JoinFile& file) {
 }
 
 Status JoinDirectory::MakeDisk(const JoinFile& file) {
-  if (chmod(path_.c_str(), 0700) != 0)
-    return paxos::storage::SystemFailure("set mode 0700 of", path_, errno);
+  if (Status closed = paxos::storage::detail::CloseToOthers(path_); !closed.ok()) return closed;
   const std::string draft = DiskPath() + ".new";
   if (Status cleared = RemoveFolder(draft); !cleared.ok()) return cleared;
   const Status made = paxos::storage::InitJoinerDirectory(

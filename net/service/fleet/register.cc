@@ -117,7 +117,7 @@ bool Register::Includes(const Register& other) const {
 }
 
 const Register::Instances& Register::InstancesOf(const std::string& group) const {
-  static const Instances kNone;
+  static const Instances& kNone = *new Instances;  // outlives a global host
   const auto found = groups_.find(group);
   return found != groups_.end() ? found->second : kNone;
 }

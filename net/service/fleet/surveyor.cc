@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "net/node_loop.h"
+#include "net/paths.h"
 #include "net/service/admin/in_parallel.h"
 #include "net/service/certificates.h"
 #include "net/service/client/inquiries.h"
@@ -40,7 +41,7 @@ Result<std::unique_ptr<Surveyor>> Surveyor::Make(const ClientOptions& options) {
   if (options.timeout <= Duration{})
     return Status(ErrorCode::kInvalidArgument, "timeout must be above 0");
   self->given_ = *given;
-  self->options_ = {.tls = options.tls,
+  self->options_ = {.tls = net::detail::AbsolutePath(options.tls),
                     .cluster = options.cluster,
                     .timeout = std::min<Duration>(options.timeout, std::chrono::years{1}),
                     .log = options.log};
@@ -63,6 +64,7 @@ Result<std::unique_ptr<Surveyor>> Surveyor::Make(const ClientOptions& options) {
 
 Result<FleetSurvey> Surveyor::TakeUntil(const std::function<Status(const FleetSurvey&)>& accept,
                                         int patiences) const {
+  if (owner_.IsInherited()) return BelongsToParent().WithoutEffect();
   if (IsLoopThread())
     return Status(ErrorCode::kInvalidArgument,
                   "an AdminClient waits, so call it on a thread of your own");

@@ -11,6 +11,7 @@
 
 #include "net/service/fleet/host_link.h"
 #include "net/service/fleet/search.h"
+#include "paxos/forks.h"
 #include "quorate/host.h"
 
 namespace paxos::service::detail {
@@ -64,6 +65,8 @@ class Surveyor {
   [[nodiscard]] Log log() const { return std::bind_front(&Surveyor::Say, this); }
   [[nodiscard]] bool has_tls() const { return !options_.tls.empty(); }
 
+  [[nodiscard]] bool MustLeak() const { return owner_.MustLeak(); }
+
  private:
   [[nodiscard]] HostAnswer Ask(const std::string& address, const Search::Wanted& wanted) const;
   [[nodiscard]] Result<std::shared_ptr<const ToldRegister>> RegisterOf(HostLink& link,
@@ -72,6 +75,7 @@ class Surveyor {
                                               std::set<std::string> groups) const;
   [[nodiscard]] Duration AnswerTime() const;
 
+  const paxos::detail::OwningProcess owner_;
   ClientOptions options_;
   std::vector<std::string> given_;
   // Both are null if the certificate is for one cluster.

@@ -1,11 +1,11 @@
 #include "net/service/program/line_writer.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <condition_variable>
-#include <csignal>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -26,7 +26,7 @@ void AwaitRoom(int fd) {
 
 bool HasRoom(int fd) {
   pollfd wanted{fd, POLLOUT, 0};
-  return ::poll(&wanted, 1, 0) == 1;
+  return ::poll(&wanted, 1, 0) == 1 && wanted.revents == POLLOUT;
 }
 
 // With its end, so that empty lines count as well.
@@ -48,20 +48,15 @@ std::size_t WriteAll(int fd, std::string_view text) {
   return written;
 }
 
-// Signals are for the threads that wait for them. Blocked, SIGPIPE is but an error of write.
-bool StartWithoutSignals(const std::function<void()>& run) {
-  sigset_t all;
-  sigset_t before;
-  sigfillset(&all);
-  pthread_sigmask(SIG_SETMASK, &all, &before);
-  bool is_started = true;
-  try {
-    paxos::detail::StartThread("q-output", run).detach();
-  } catch (const std::system_error&) {
-    is_started = false;
-  }
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
-  return is_started;
+// What a process has inherited or got by dup2 stays open at exec. So this is a socket or a file
+// that has got the number since the program closed its standard error.
+bool IsNoLongerStandardError(int fd) { return fd == STDERR_FILENO && ::fcntl(fd, F_GETFD) != 0; }
+
+bool StartWriter(const std::function<void()>& run) try {
+  paxos::detail::StartThread("q-output", run).detach();
+  return true;
+} catch (const std::system_error&) {
+  return false;
 }
 
 }  // namespace
@@ -109,7 +104,7 @@ void LineWriter::Shared::WriteNext(std::unique_lock<std::timed_mutex>& lock) {
   const std::string text = TextOf(line, missing);
   is_writing = true;
   lock.unlock();
-  const std::size_t written = WriteAll(fd, text);
+  const std::size_t written = IsNoLongerStandardError(fd) ? 0 : WriteAll(fd, text);
   lock.lock();
   is_writing = false;
   if (written > 0) is_torn = written < text.size();
@@ -150,7 +145,7 @@ void LineWriter::Write(std::string line) {
     shared_->lines.pop_front();
   }
   if (!shared_->has_thread)
-    shared_->has_thread = StartWithoutSignals([shared = shared_] { shared->Run(); });
+    shared_->has_thread = StartWriter([shared = shared_] { shared->Run(); });
   while (!shared_->has_thread && !shared_->lines.empty() && HasRoom(shared_->fd))
     shared_->WriteNext(lock);
   shared_->changed.notify_all();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "net/members/reach.h"
 #include "net/service/client/inquiries.h"
 #include "net/service/names.h"
 #include "net/service/server/history.h"
@@ -83,6 +84,9 @@ Result<Setup> SetupOfJoiner(const detail::LaunchOptions& options, const Joining&
     }
     setup.others.push_back({other.node, other.name, other.peer_address, other.client_address});
   }
+  if (Status reach = net::detail::CheckOthersReach(setup.self, setup.others);
+      !reach.ok() && !options.transport)
+    return reach;
   return setup;
 }
 
@@ -181,6 +185,11 @@ Result<Setup> detail::PrepareToFound(const detail::LaunchOptions& options, const
         .WithReason(ErrorReason::kExists)
         .WithoutEffect();
   }
+  std::vector<MemberInfo> founders = setup->others;
+  founders.push_back(setup->self);
+  if (Status reach = net::detail::CheckFoundersReach(founders);
+      !reach.ok() && !found && !options.transport)
+    return reach.WithoutEffect();
   if (Status fits = CheckCallSize(options); !fits.ok() && !found) return fits;
   if (const auto tls = LoadTlsOf(options, *setup); !tls) return tls.error();
   return setup;

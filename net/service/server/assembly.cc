@@ -55,7 +55,7 @@ paxos::detail::OwnTerms OwnTermsOf(const ServiceOptions& options, const ServiceM
 
 ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
                             std::shared_ptr<net::Tls> tls,
-                            const std::function<void(const Status&)>& on_end) {
+                            const std::function<void(Ending, const Status&)>& on_end) {
   const Duration spare_delay_max = TuningOf(options).replica.heartbeat_interval / 4;
   return {.directory = options.directory,
           .genesis = setup.genesis(),
@@ -71,12 +71,10 @@ ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
           .age_check_interval = options.tuning.age_check_interval,
           .log = options.log,
           .on_end = [on_end](Ending ending, const Status& why) {
-            // A program may delete the directory at kNotFound, so a missing file must not say that.
-            if (ending == Ending::kFailed && why.code() == ErrorCode::kNotFound)
-              return on_end({ErrorCode::kIo, why.message()});
-            if (ending != Ending::kCastOut) return on_end(why);
+            if (ending != Ending::kCastOut) return on_end(ending, why);
             const bool is_about_disk = why.code() == ErrorCode::kDamaged;
-            on_end(Status(why.code(),
+            on_end(ending,
+                   Status(why.code(),
                           "the other servers refuse this one: " + why.message() +
                               (is_about_disk ? ". Replace it by Join, with a new directory" : ""))
                        .WithReason(ErrorReason::kRejected));

@@ -18,7 +18,7 @@ SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup
 paxos::detail::OwnTerms OwnTermsOf(const ServiceOptions& options, const ServiceMachine& machine);
 ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
                             std::shared_ptr<net::Tls> tls,
-                            const std::function<void(const Status&)>& on_end);
+                            const std::function<void(Ending, const Status&)>& on_end);
 // Logs it if `members` have other addresses of the server than those at which it listens.
 void WarnIfLeftBehind(const LaunchOptions& options, const MemberInfo& self,
                       const Configuration& members);

@@ -4,15 +4,22 @@
 #include <memory>
 #include <utility>
 
+#include "net/paths.h"
+#include "net/service/program/error_lines.h"
 #include "quorate/options.h"
 
 namespace paxos::service::detail {
 
 class HostedGroup;
 
+// It is made before anything is opened, and frees the server from the program's working directory.
 // Whatever takes only the ServiceOptions treats the server as a lone one.
 struct LaunchOptions : ServiceOptions {
-  explicit LaunchOptions(ServiceOptions given) : ServiceOptions(std::move(given)) {}
+  explicit LaunchOptions(ServiceOptions given) : ServiceOptions(std::move(given)) {
+    directory = net::detail::AbsolutePath(directory);
+    tls = net::detail::AbsolutePath(tls);
+    cli::OpenStandardFiles();
+  }
 
   std::shared_ptr<HostedGroup> hosted;  // null for a lone Service
 };

@@ -1,8 +1,10 @@
 #include "net/service/server/protection.h"
 
+#include "net/members/reach.h"
 #include "net/service/admin/authority_folder.h"
 #include "net/service/client/shared_connections.h"
 #include "net/service/host/hosted_group.h"
+#include "net/signals.h"
 
 namespace paxos::service {
 namespace {
@@ -35,6 +37,24 @@ Status CheckAddresses(const ServiceOptions& options, const MemberInfo& self) {
                 "trusts_network if only your own programs reach it"};
   }
   return Status::Ok();
+}
+
+void detail::WarnIfOutOfReach(const ServiceOptions& options, const MemberInfo& self) {
+  const auto warn = [&](const std::string& known, const std::string& given, const char* option) {
+    const net::Address listen = *ListenAddress(given, known);
+    const std::string why =
+        net::detail::WhyOutOfReach(net::ParseAddress(known).value_or(listen), listen, option);
+    if (!why.empty()) options.log(Severity::kWarning, why);
+  };
+  if (!options.transport) warn(self.peer_address, options.peer_listen, "the option peer_listen");
+  warn(self.client_address, options.client_listen, "the option client_listen");
+}
+
+Status detail::CheckSignalsAreFree() {
+  if (!net::Signals::IsTaken()) return Status::Ok();
+  return {ErrorCode::kInvalidArgument,
+          "another service or host of this process has stops_at_signals. Set it for one of them, "
+          "and Stop the others when that one ends"};
 }
 
 Result<std::shared_ptr<net::Tls>> LoadTlsOf(const detail::LaunchOptions& options,

@@ -21,6 +21,10 @@ Status CheckAddresses(const ServiceOptions& options, const MemberInfo& self);
 namespace detail {
 // `given` by an option, or else `known` to the members.
 Result<net::Address> ListenAddress(const std::string& given, const std::string& known);
+// Logs it if other machines cannot reach the server. CheckAddresses has passed.
+void WarnIfOutOfReach(const ServiceOptions& options, const MemberInfo& self);
+// For the option stops_at_signals, which only one server or host of a process can have.
+Status CheckSignalsAreFree();
 // What a server needs to call the others. The caller adds their addresses.
 ClientOptions OwnClientOptions(const detail::LaunchOptions& options);
 }  // namespace detail

@@ -1,6 +1,8 @@
 #include "net/service/server/running_server.h"
 
+#include <atomic>
 #include <csignal>
+#include <cstdlib>
 #include <utility>
 
 #include "net/service/host/hosted_group.h"
@@ -11,6 +13,25 @@ namespace paxos::service::detail {
 namespace {
 
 constexpr Duration kBetweenStatuses = std::chrono::milliseconds{100};
+
+// The program has begun to destroy the statics that it had before its first server.
+std::atomic<bool> is_exiting = false;
+
+void WatchForExit() {
+  [[maybe_unused]] static const int error = std::atexit([] { is_exiting = true; });
+}
+
+// A program may delete the directory at kNotFound, so only a removal says that.
+Status AsFailure(const Status& why) {
+  return why.code() == ErrorCode::kNotFound ? Status(ErrorCode::kIo, why.message()) : why;
+}
+
+ServerMetrics MetricsInChild() {
+  ServerMetrics metrics;
+  paxos::detail::SetVerdict(metrics.facts.status, paxos::detail::VerdictOfEnd(BelongsToParent()));
+  metrics.facts.status.role = NodeRole::kFailed;
+  return metrics;
+}
 
 }  // namespace
 
@@ -23,8 +44,8 @@ Callback RunningServer::Guarded(Callback callback) {
     try {
       callback(arguments...);
     } catch (...) {
-      const Status why = StatusOfException();
-      loop_.Post([this, why] { End(why); });
+      const Status why = AsFailure(StatusOfException());
+      loop_.Post([this, why] { End(Ending::kFailed, why); });
       const MutexLock lock(mutex_);
       if (callback_failure_.ok()) callback_failure_ = why;
     }
@@ -75,10 +96,11 @@ Status RunningServer::Open(std::unique_ptr<ServiceMachine> machine, LaunchOption
 }
 
 Status RunningServer::OpenHere(const LaunchOptions& options, const Setup& setup) {
+  if (Status free = options.stops_at_signals ? CheckSignalsAreFree() : Status::Ok(); !free.ok())
+    return free;
   if (Status same = machine_->Follow(history_); !same.ok()) return same;
-  auto server = Server::Start(
-      loop_.runtime(), options, setup, *machine_, [this](const Status& why) { End(why); },
-      &history_, &replay_);
+  auto server = Server::Start(loop_.runtime(), options, setup, *machine_,
+                              std::bind_front(&RunningServer::End, this), &history_, &replay_);
   if (!server) return server.error();
   server_ = *std::move(server);
   server_->WatchMachineBy([this] { return machine_->Complaint(); });
@@ -110,14 +132,15 @@ Status RunningServer::OpenMonitor(const std::string& address) {
   return Status::Ok();
 }
 
-void RunningServer::Start(const Server::OnEnd& on_end) {
+void RunningServer::Start(const OnOutcome& on_end) {
+  WatchForExit();
   if (hosted_) hosted_->OnStarted(*this);
   loop_.Start([this](const std::exception_ptr& thrown) { TearDown(thrown); },
               [this, on_end] { Conclude(on_end); });
 }
 
 void RunningServer::Stop() {
-  loop_.Post([this] { MakeWay(); });
+  if (!owner_.IsInherited()) loop_.Post([this] { MakeWay(); });
 }
 
 void RunningServer::HandOver(NodeId to) {
@@ -127,12 +150,14 @@ void RunningServer::HandOver(NodeId to) {
 }
 
 std::optional<Status> RunningServer::WaitFor(Duration time) {
+  if (owner_.IsInherited()) return BelongsToParent();
   MutexLock lock(mutex_);
   has_ended_.wait_for(lock, time, [this]() PAXOS_REQUIRES(mutex_) { return outcome_.has_value(); });
   return outcome_;
 }
 
 NodeStatus RunningServer::status() const {
+  if (owner_.IsInherited()) return MetricsInChild().facts.status;
   const MutexLock lock(mutex_);
   NodeStatus status = metrics_.facts.status;
   paxos::detail::AddWait(status, machine_->Complaint(), VerdictCause::kSlowMachine);
@@ -140,6 +165,7 @@ NodeStatus RunningServer::status() const {
 }
 
 ServerMetrics RunningServer::metrics() const {
+  if (owner_.IsInherited()) return MetricsInChild();
   const MutexLock lock(mutex_);
   ServerMetrics metrics = metrics_;
   paxos::detail::AddWait(metrics.facts.status, machine_->Complaint(), VerdictCause::kSlowMachine);
@@ -169,23 +195,20 @@ void RunningServer::TearDown(const std::exception_ptr& thrown) {
   try {
     if (thrown) std::rethrow_exception(thrown);
   } catch (...) {
-    const Status why = StatusOfException();
-    // kNotFound would say that the cluster has removed this server.
-    End(why.code() == ErrorCode::kNotFound ? Status(ErrorCode::kIo, why.message()) : why);
+    End(Ending::kFailed, StatusOfException());
   }
   history_.Save();
   monitor_.reset();
   server_.reset();
 }
 
-void RunningServer::Conclude(const Server::OnEnd& on_end) {
+void RunningServer::Conclude(const OnOutcome& on_end) {
   MutexLock lock(mutex_);
   if (why_.ok()) why_ = callback_failure_;
   NodeStatus& status = metrics_.facts.status;
   status.leader.reset();
-  const bool is_removed = why_.code() == ErrorCode::kNotFound;
   paxos::detail::SetVerdict(
-      status, is_removed ? paxos::detail::VerdictOfRemoval() : paxos::detail::VerdictOfEnd(why_));
+      status, is_removed_ ? paxos::detail::VerdictOfRemoval() : paxos::detail::VerdictOfEnd(why_));
   status.role = NodeRole::kFailed;
   status.failure = why_.ok() ? status.verdict.reason : why_.message();
   lock.unlock();
@@ -210,17 +233,20 @@ void RunningServer::Publish() {
   metrics_ = std::move(metrics);
 }
 
+// A global is destroyed after statics that saving may need, such as those of Boost.Serialization.
 void RunningServer::MakeWay() {
-  if (!std::exchange(is_making_way_, true)) server_->MakeWay([this] { loop_.runtime().Stop(); });
+  if (std::exchange(is_making_way_, true)) return;
+  const auto stop = [this] { loop_.runtime().Stop(); };
+  is_exiting ? server_->shell().MakeWay(stop) : server_->MakeWay(stop);
 }
 
 // The reason is logged, since the program may never call Wait.
-void RunningServer::End(const Status& why) {
+void RunningServer::End(Ending ending, const Status& why) {
   loop_.runtime().Stop();
   if (!why_.ok()) return;
-  why_ = why;
-  log_(why.code() == ErrorCode::kNotFound ? Severity::kInfo : Severity::kError,
-       "the service ends: " + why.message());
+  is_removed_ = ending == Ending::kRemoved;
+  why_ = is_removed_ ? why : AsFailure(why);
+  log_(is_removed_ ? Severity::kInfo : Severity::kError, "the service ends: " + why.message());
 }
 
 }  // namespace paxos::service::detail

@@ -17,6 +17,8 @@ namespace paxos::service::detail {
 
 class RunningServer final : private net::TurnHandler {
  public:
+  using OnOutcome = std::function<void(const Status& outcome)>;
+
   // `options.log` is not null.
   RunningServer(ServiceMachine& machine, const LaunchOptions& options);
   ~RunningServer() override;
@@ -27,9 +29,10 @@ class RunningServer final : private net::TurnHandler {
   Status Open(std::unique_ptr<ServiceMachine> machine, LaunchOptions options, const Setup& setup);
   // After Open, and before Start.
   [[nodiscard]] std::shared_ptr<NearPort> near_port() const { return server_->near_port(); }
-  void Start(const Server::OnEnd& on_end);
+  void Start(const OnOutcome& on_end);
 
   // ---- from any thread
+  [[nodiscard]] bool MustLeak() const { return owner_.MustLeak(); }
   void Stop();
   // One attempt, if this server leads.
   void HandOver(NodeId to);
@@ -49,12 +52,13 @@ class RunningServer final : private net::TurnHandler {
   Status OpenMonitor(const std::string& address);
   void OnStopped();
   void TearDown(const std::exception_ptr& thrown);
-  void Conclude(const Server::OnEnd& on_end);
+  void Conclude(const OnOutcome& on_end);
   Instant OnTurn(Instant now) override;
   void Publish();
   void MakeWay();
-  void End(const Status& why);
+  void End(Ending ending, const Status& why);
 
+  const paxos::detail::OwningProcess owner_;
   mutable paxos::detail::Mutex mutex_;
   std::condition_variable has_ended_;
   ServerMetrics metrics_ PAXOS_GUARDED_BY(mutex_);
@@ -74,6 +78,7 @@ class RunningServer final : private net::TurnHandler {
   std::unique_ptr<Server> server_;
   bool is_making_way_ = false;
   Status why_;
+  bool is_removed_ = false;
   std::unique_ptr<MonitorPort> monitor_;
 };
 

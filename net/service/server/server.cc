@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/members/reach.h"
 #include "net/service/admin/ancestor.h"
 #include "net/service/host/hosted_group.h"
 #include "net/service/server/tuning.h"
@@ -95,6 +96,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime,
   options.log(Severity::kInfo, TitleOf(setup.self) + " listens for servers at " +
                                    ShortText(shell.transport.listen) + ", and for clients at " +
                                    ShortText(clients));
+  if (!options.hosted) detail::WarnIfOutOfReach(options, setup.self);
   detail::WarnIfLeftBehind(options, setup.self, server->node().replica().KnownMembers());
   if (const Duration pause = options.storage.check_interval;
       machine.disk_state() != nullptr && pause > Duration{})
@@ -117,6 +119,7 @@ Server::Server(net::Runtime& runtime, const detail::LaunchOptions& options,
       log_(shell.log),
       stop_time_max_(sessions.stop_time_max),
       is_restored_founder_(detail::ReadAncestor(options.directory).has_value()),
+      has_own_transport_(options.transport != nullptr),
       disk_(std::move(disk)),
       shell_(runtime, shell, *disk_, parts),
       sessions_(sessions, machine, *disk_, shell_.transport(), *this, &shell_.events()),
@@ -192,7 +195,8 @@ Status Server::TakePart(const Setup& setup, const ShellOptions& shell, storage::
   auto begun = FirstStart::BeginWith(runtime_, setup, asking, [this, open](const Status& verdict) {
     first_start_.reset();
     if (verdict.ok()) shell_.transport().OnFounding();
-    if (const Status opened = verdict.ok() ? open() : verdict; !opened.ok()) on_end_(opened);
+    if (const Status opened = verdict.ok() ? open() : verdict; !opened.ok())
+      on_end_(Ending::kFailed, opened);
   });
   if (!begun) return begun.error();
   first_start_ = *std::move(begun);
@@ -455,6 +459,10 @@ void Server::On(const Asker& asker, const MembersInquiry& inquiry) {
 }
 
 void Server::On(const Asker& asker, const MemberChange& change) {
+  const Status reach =
+      net::detail::CheckChangeReaches(change, node().replica().KnownMembers().members);
+  if (!reach.ok() && !has_own_transport_)
+    return Tell(asker, paxos::detail::RefuseChange(reach.message()));
   Tell(asker, sessions_.node().ChangeMembers(net::Now(), change));
 }
 

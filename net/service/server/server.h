@@ -34,7 +34,7 @@ namespace paxos::service {
 class Server final : private ClientPortEvents, private SessionServerEvents {
  public:
   // Is told why the server cannot go on. It must not destroy the server.
-  using OnEnd = std::function<void(const Status& why)>;
+  using OnEnd = std::function<void(Ending ending, const Status& why)>;
 
   // Opens the disk, replays the log and opens the ports. `runtime` and `machine` must outlive the
   // server, and the loop must not run again once the server is destroyed. `options.log` is not
@@ -137,6 +137,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   const Log log_;
   const Duration stop_time_max_;
   const bool is_restored_founder_;
+  const bool has_own_transport_;
   std::function<std::string()> machine_complaint_;
   const std::unique_ptr<storage::LevelDbStorage> disk_;
   Shell shell_;

@@ -28,7 +28,7 @@ class AgreedState {
 
   // In addition to CheckAgreedShapes, which `agreed` has passed.
   static Status Check(const OwnShapes& own, std::string_view agreed) {
-    static const std::string mistake = Inspect(nullptr);
+    static const std::string& mistake = *new std::string(Inspect(nullptr));  // outlives globals
     if (!mistake.empty()) return {ErrorCode::kForeign, mistake};
     if (agreed.empty() || agreed == own.encoded) return Status::Ok();
     return CheckReadsState(own, *DecodeShapes(agreed));

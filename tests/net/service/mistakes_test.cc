@@ -27,6 +27,31 @@ TEST_F(ServiceMistakesTest, AnApplyThatBlocksIsNamedWhileItBlocks) {
   EXPECT_EQ(*reply.get(), "late");
 }
 
+// For getaddrinfo, but not for inet_pton, "127.1" is 127.0.0.1. So no name server is asked.
+TEST_F(ServiceMistakesTest, ANameThatIsLoopbackHereIsPointedOut) {
+  options_.trusts_network = true;
+  options_.client_listen = "127.1" + ClientAddress('a').substr(9);
+  Found("a");
+  EXPECT_TRUE(Says(lines_.text(), "is " + ClientAddress('a') + " here, which other machines"));
+}
+
+TEST_F(ServiceMistakesTest, AFounderThatTheOthersCannotReachIsRefused) {
+  for (const char* a : {"a=127.0.0.1:1,127.0.0.1:2", "a=0.0.0.0:1,0.0.0.0:2"}) {
+    const Founding mixed{"tally", "a", {a, "b=192.0.2.2:1,192.0.2.2:2"}};
+    EXPECT_TRUE(Says(Service::Init(OptionsOf('a'), mixed).message(), "out of reach")) << a;
+  }
+}
+
+TEST_F(ServiceMistakesTest, AFounderWhoseDirectoryGoesAwayHasFailedAndIsNotRemoved) {
+  for (const char name : {'a', 'b'})
+    ASSERT_EQ(Service::Init(OptionsOf(name), FoundingOf(name, "ab")), Status::Ok());
+  Start('a');
+  std::filesystem::rename(OptionsOf('a').directory, folder_ / "away");
+  Start('b');
+  EXPECT_EQ(services_['a']->Wait().code(), ErrorCode::kIo);
+  EXPECT_FALSE(services_['a']->status().verdict.Has(VerdictCause::kRemoved));
+}
+
 TEST_F(ServiceMistakesTest, AnApplyThatRepliesDifferentlyOnEachServerIsNamed) {
   other_ = [count = std::make_shared<std::atomic<int>>()](std::string_view /*call*/) {
     return std::to_string(++*count);

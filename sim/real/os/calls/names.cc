@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <map>
+#include <string_view>
 #include <vector>
 
 #include "sim/real/os/calls/calls.h"
@@ -62,6 +63,17 @@ int mkdirat(int directory, const char* path, mode_t mode) noexcept {
 }
 
 int mkdir(const char* path, mode_t mode) noexcept { return mkdirat(AT_FDCWD, path, mode); }
+
+// The real name is drawn by the system, and must not get into what a server sends.
+char* getcwd(char* into, size_t size) noexcept {
+  if (!IsSimulated()) return PAXOS_REAL(getcwd)(into, size);
+  constexpr std::string_view kHere = "/proc/self/cwd";
+  if (into == nullptr) return strdup(kHere.data());
+  if (size > kHere.size())
+    return static_cast<char*>(std::memcpy(into, kHere.data(), kHere.size() + 1));
+  errno = ERANGE;
+  return nullptr;
+}
 
 char* mkdtemp(char* pattern) noexcept {
   if (!IsSimulated()) return PAXOS_REAL(mkdtemp)(pattern);
