@@ -4,7 +4,6 @@
 #include <optional>
 #include <string>
 
-#include "paxos/codec/archive.h"
 #include "paxos/time.h"
 
 namespace paxos::service {
@@ -15,8 +14,6 @@ struct LocalAnswer {
   // It reflects every call that was answered more than this before the question was asked [R2].
   // None: the server cannot tell, since no majority has confirmed its state since it started.
   std::optional<Duration> age{};
-
-  friend PAXOS_SERIALIZE(LocalAnswer, answer, age);
 };
 
 }  // namespace paxos::service

@@ -1,12 +1,6 @@
 #include "net/service/protocol.h"
 
 namespace paxos::service {
-namespace {
-
-// A frame has a session and some numbers in it beside the payload.
-constexpr std::size_t kFrameMargin = std::size_t{16} << 10;
-
-}  // namespace
 
 net::Greeting GreetingOf(const net::Hello& ours) {
   const bool is_client = ours.role == net::Role::kClient;

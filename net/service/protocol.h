@@ -1,32 +1,15 @@
-// What a service's clients and servers say to each other: SessionRequest and SessionResponse
-// (paxos/session/protocol.h), one in each frame or item of a batch. The payload of a call is the
-// user's own. That of a question is an encoded Inquiry. A server also sends a MembersReport
-// unasked, as the answer to request 0: to each new client, and to all when the members change. See
-// also BusyNoticeIn. A backup has frames of its own (paxos/session/backups.h), and ties have a
-// request id of their own (paxos/session/tie.h).
+// How the requests and responses of paxos/dispatch/inquiries.h travel between a client and a port.
 #pragma once
 
-#include <cstddef>
-#include <optional>
-#include <string>
-#include <variant>
-#include <vector>
+#include <cstdint>
+#include <string_view>
 
 #include "net/connection.h"
 #include "net/peers/greeting.h"
-#include "net/service/local_answer.h"
-#include "paxos/codec/archive.h"
-#include "paxos/members/change.h"
-#include "paxos/node_status.h"
-#include "paxos/session/events.h"
-#include "paxos/session/protocol.h"
-#include "paxos/status_fields.h"
+#include "paxos/dispatch/inquiries.h"
+#include "paxos/session/requests.h"
 
 namespace paxos::service {
-
-// Of a call or a question, unless the options allow more, and of what answers it.
-inline constexpr std::size_t kRequestBytesMax = std::size_t{128} << 10;
-inline constexpr std::size_t kReplyBytesMax = std::size_t{4} << 20;
 
 namespace detail {
 // What a server says as Levels::machine in its hello to a client. Without it, a client of 0.6 would
@@ -37,6 +20,9 @@ inline constexpr std::uint32_t kServiceLevel = 2;
 // Releases before 0.6 say 0. A client's hello has no level, so its first request is refused.
 inline constexpr std::uint32_t kReasonsGroup = 1;
 
+// How a refusal of a backup begins that is for lack of a right.
+inline constexpr std::string_view kBackupForbidden = "not permitted: ";
+
 inline Status ClientIsTooOld() {
   return {ErrorCode::kNotPermitted,
           "this client is of a release older than 0.6, which the server does not work with. "
@@ -44,97 +30,15 @@ inline Status ClientIsTooOld() {
 }
 }  // namespace detail
 
-// Answered by a StatusReport of the server that is asked.
-struct StatusInquiry {
-  friend PAXOS_SERIALIZE(StatusInquiry);
+// What a server's ports pass on.
+class ClientPortEvents {
+ public:
+  virtual ~ClientPortEvents() = default;
+  // As Dispatcher::OnRequest. An error closes the connection.
+  virtual Status OnRequest(ConnectionId from, std::string_view request, bool is_admin) = 0;
+  virtual void OnClient(ConnectionId connection) = 0;
+  virtual void OnClientGone(ConnectionId connection) = 0;
 };
-
-// Only these fields of the status travel. A VerdictReport has all of them.
-struct StatusReport {
-  NodeStatus status{};
-  template <class Archive>
-  friend void serialize(Archive& ar, StatusReport& r, unsigned /*version*/) {
-    NodeStatus& s = r.status;
-    ar& Named("node", s.node) & Named("role", s.role) & Named("leader", s.leader) &
-        Named("promised", s.promised) & Named("chosen", s.chosen) & Named("applied", s.applied) &
-        Named("durable", s.durable) & Named("log_bytes", s.log_bytes) &
-        Named("failure", s.failure) & Named("health", s.health);
-  }
-};
-
-// Answered by a MembersReport.
-struct MembersInquiry {
-  bool is_linearizable = true;  // otherwise the server says what it knows, also without a leader
-  friend PAXOS_SERIALIZE(MembersInquiry, is_linearizable);
-};
-
-struct MembersReport {
-  ClusterId cluster{};
-  MembersStatus members{};
-  std::vector<NodeId> heard_of{};  // the founders whose disks this server knows to hold something
-  friend PAXOS_SERIALIZE(MembersReport, cluster, members, heard_of);
-};
-
-// Like a MemberChange, it is answered by a ChangeAnswer, and asked again while that is under way.
-struct HandOverInquiry {
-  NodeId to{};
-  friend PAXOS_SERIALIZE(HandOverInquiry, to);
-};
-
-// Answered by a LocalAnswer [R2].
-struct LocalInquiry {
-  std::string question{};
-  std::optional<Duration> max_age{};
-  friend PAXOS_SERIALIZE(LocalInquiry, question, max_age);
-};
-
-// Answered by the Outline (history.h) of the server that is asked.
-struct OutlineInquiry {
-  friend PAXOS_SERIALIZE(OutlineInquiry);
-};
-
-namespace detail {
-// Answered by a VerdictReport.
-struct VerdictInquiry {
-  friend PAXOS_SERIALIZE(VerdictInquiry);
-};
-
-// Clients read only `whole`. The other fields stay because release 0.6 decodes them.
-struct VerdictReport {
-  StatusReport report{};
-  ServerVerdict verdict{};
-  std::optional<NodeStatus> whole{};
-  template <class Archive>
-  friend void serialize(Archive& ar, VerdictReport& r, unsigned version) {
-    ar& Named("report", r.report) & Named("verdict", r.verdict);
-    paxos::detail::SerializeFields(ar, r.whole, version);
-  }
-};
-
-// ---- Servers of release 0.6 and earlier refuse these.
-// Answered by the shapes that are agreed in the log [U3].
-struct ShapesInquiry {
-  friend PAXOS_SERIALIZE(ShapesInquiry);
-};
-
-// Like a MemberChange: holds the machine level, or lets it rise again [U3].
-struct HoldInquiry {
-  bool holds = true;
-  friend PAXOS_SERIALIZE(HoldInquiry, holds);
-};
-
-// Like a MemberChange, but for the server `keeper`, whether or not it leads [C5].
-struct KeepInquiry {
-  NodeId keeper{};
-  std::uint64_t token = 0;  // drawn for each request of the operator
-  friend PAXOS_SERIALIZE(KeepInquiry, keeper, token);
-};
-}  // namespace detail
-
-// A Question is for ServiceMachine::Answer.
-using Inquiry = std::variant<Question, StatusInquiry, MembersInquiry, MemberChange, HandOverInquiry,
-                             LocalInquiry, ReadEmitted, OutlineInquiry, detail::VerdictInquiry,
-                             detail::ShapesInquiry, detail::HoldInquiry, detail::KeepInquiry>;
 
 // How a connection begins, for the side that says `ours`. A client with cluster 0 takes any.
 net::Greeting GreetingOf(const net::Hello& ours);

@@ -19,6 +19,22 @@ void ApplyScheduler::Start(std::function<bool(Instant)> is_over) {
   parts_.emplace(node_.HandMachineTo(*this));
 }
 
+void ApplyScheduler::ObserveBy(QuestionObserver& observer, std::size_t ballast) {
+  observer_ = &observer;
+  ballast_ = ballast;
+  tell_ = [&observer, tell = std::move(tell_)](const Asker& to, SessionAnswer answer) {
+    observer.OnTold(to, answer);
+    tell(to, std::move(answer));
+  };
+}
+
+bool ApplyScheduler::Admit(ConnectionId connection, std::size_t bytes) {
+  bytes += ballast_;
+  const bool is_admitted = !is_busy_ || questions_.Expect(connection, bytes);
+  if (observer_ != nullptr) observer_->OnAdmission(connection, bytes, is_admitted);
+  return is_admitted;
+}
+
 void ApplyScheduler::Drain(Instant now) {
   now_ = now;
   if (!is_busy_ && !last_slice_) {

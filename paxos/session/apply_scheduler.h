@@ -23,6 +23,16 @@
 
 namespace paxos::detail {
 
+// What the simulator's judges see of the questions. It must not call the scheduler.
+class QuestionObserver {
+ public:
+  virtual ~QuestionObserver() = default;
+  virtual void OnAdmission(ConnectionId connection, std::size_t bytes, bool is_admitted) = 0;
+  virtual void OnAsked(const Asker& asker, std::size_t bytes) = 0;
+  virtual void OnRuns(const Asker& asker) = 0;  // in a slice
+  virtual void OnTold(const Asker& to, const SessionAnswer& answer) = 0;
+};
+
 class ApplyScheduler final : private MachineOwner {
  public:
   // It must not call the scheduler. See BusyNoticeIn for what request 0 is told.
@@ -46,6 +56,8 @@ class ApplyScheduler final : private MachineOwner {
   void Start(std::function<bool(Instant begun)> is_over);
   // Without an executor, slices run inside Drain.
   void RunOn(Executor executor) { executor_ = std::move(executor); }
+  // Before Start. Each question counts with `ballast` more bytes, so that a few reach the bounds.
+  void ObserveBy(QuestionObserver& observer, std::size_t ballast);
 
   // ---- each turn. Between these two the machine is free, unless an earlier slice still runs.
   void Drain(Instant now);
@@ -63,12 +75,13 @@ class ApplyScheduler final : private MachineOwner {
 
   // Before a question becomes a read. During a slice reads pile up, and would take the room of
   // keep-alives. False: refuse it.
-  bool Admit(ConnectionId connection, std::size_t bytes) {
-    return !is_busy_ || questions_.Expect(connection, bytes);
-  }
+  bool Admit(ConnectionId connection, std::size_t bytes);
   // From the `look` of a read. `answer(machine, levels)` runs in a slice, and holds about `bytes`.
   void Ask(const Asker& asker, std::size_t bytes, auto answer) {
-    auto work = [this, answer = std::move(answer)] {
+    bytes += ballast_;
+    if (observer_ != nullptr) observer_->OnAsked(asker, bytes);
+    auto work = [this, asker, answer = std::move(answer)] {
+      if (observer_ != nullptr) observer_->OnRuns(asker);
       return answer(machine_, LevelsOfState(slice_.levels));
     };
     if (!questions_.Add(calls_.time_of_input(), asker, bytes, std::move(work)))
@@ -119,7 +132,9 @@ class ApplyScheduler final : private MachineOwner {
   Node& node_ = calls_.node();
   ServiceMachine& machine_;
   const Duration stall_max_;
-  const Tell tell_;
+  Tell tell_;
+  QuestionObserver* observer_ = nullptr;
+  std::size_t ballast_ = 0;
   std::optional<ApplyParts> parts_;  // from Start on
   std::function<bool(Instant)> is_over_;
   Executor executor_;

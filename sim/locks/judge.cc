@@ -428,21 +428,15 @@ void LockJudge::CheckPage(const lockservice::ReadEvents& read,
   PAXOS_CHECK("INV-19", page.events == owed, read, result, owed);
 }
 
-void LockJudge::OnAcknowledged(CommandIndex index) {
-  if (index <= acknowledged_) return;
-  acknowledged_ = index;
-  acknowledgements_.emplace_back(index, queue_->now());
-}
+void LockJudge::OnAcknowledged(CommandIndex index) { acknowledgements_.Add(index, queue_->now()); }
 
 // [R2] The first acknowledged command that the state lacks is no older than `age`. The only slack
 // is what clocks can hide; their drift is for the server to allow for.
 void LockJudge::CheckAge(CommandIndex state, std::optional<Duration> age, Time asked) {
-  if (!age || state >= acknowledged_) return;
-  const auto missed = std::partition_point(acknowledgements_.begin(), acknowledgements_.end(),
-                                           [&](const auto& each) { return each.first <= state; });
-  const Duration missed_for = asked - missed->second;
-  const bool is_bound = missed_for <= *age + options_.clock_slack + options_.suspend_slack;
-  if (MustHold(is_bound)) PAXOS_CHECK("R2", is_bound, state, *age, missed->first, missed_for);
+  const std::optional<Duration> missed_for = acknowledgements_.MissedFor(state, asked);
+  if (!age || !missed_for) return;
+  const bool is_bound = *missed_for <= *age + options_.clock_slack + options_.suspend_slack;
+  if (MustHold(is_bound)) PAXOS_CHECK("R2", is_bound, state, *age, *missed_for);
 }
 
 void LockJudge::OnLocalResult(const lockservice::RequestBody& request, Time received,

@@ -29,6 +29,7 @@
 #include <vector>
 
 #include "lockservice/protocol.h"
+#include "sim/judges/acknowledgements.h"
 #include "sim/judges/global_log.h"
 #include "sim/locks/spec/sessions.h"
 #include "sim/locks/spectator.h"
@@ -92,7 +93,7 @@ class LockJudge final : public Observer, private SessionListener {
                     const lockservice::ReadResult& result);
   // A client learned of a command's index: whatever is asked from now on must see it.
   void OnAcknowledged(CommandIndex index);
-  [[nodiscard]] CommandIndex acknowledged() const { return acknowledged_; }
+  [[nodiscard]] CommandIndex acknowledged() const { return acknowledgements_.last(); }
   // A client tells its user that the call was not done and will not be.
   void OnDisclaimed(const LockSpec::Call& call);
   // A client is sure to hold the lock.
@@ -224,8 +225,7 @@ class LockJudge final : public Observer, private SessionListener {
   std::optional<ToldLogTime> told_log_time_;  // the one that allows the least
   std::map<std::string, std::vector<Change>> changes_;
   std::vector<std::pair<CommandIndex, Grant>> grants_;  // token 1 first; a revision has no name
-  CommandIndex acknowledged_{};
-  std::vector<std::pair<CommandIndex, Time>> acknowledgements_;
+  Acknowledgements acknowledgements_;
   Ballot led_{};                       // by the latest leader
   bool is_led_ = false;                // still
   std::optional<Time> runs_since_{};   // log time, while it leads

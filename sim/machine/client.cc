@@ -4,13 +4,12 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/dispatch/inquiries.h"
+#include "paxos/reasons.h"
 #include "paxos/session/call_view.h"
 
 namespace paxos::sim {
 namespace {
-
-// As the client of net/service has it.
-constexpr std::size_t kServicePayloadBytesMax = std::size_t{128} << 10;
 
 // A call that waits may wait for ever, so this is all that can be asked for it.
 bool SaysThatItWaits(const SessionAnswer& answer) {
@@ -30,7 +29,7 @@ MachineClient::MachineClient(Cluster& cluster, ClientId id, const Shared& shared
 void MachineClient::OnStart(std::uint64_t seed) {
   SessionClientOptions options = shared_.load.client;
   options.seed = seed;
-  client_.emplace(options, CalledService{.payload_bytes_max = kServicePayloadBytesMax});
+  client_.emplace(options, CalledService{.payload_bytes_max = service::kRequestBytesMax});
   batches_.emplace(cluster(), shared_.judge.batch_marks());
 }
 
@@ -40,6 +39,7 @@ void MachineClient::OnDeath() {
   opening_or_closing_.reset();
   awaited_.reset();
   paging_.reset();
+  local_reads_.clear();
   if (stage_ != Stage::kWorking) stage_ = Stage::kDone;
 }
 
@@ -70,8 +70,8 @@ void MachineClient::Work(Instant now) {
   const Duration patience_min = burst_ > 1 ? load.patience_min / 4 : load.patience_min;
   const Duration patience = LogUniform(random_, patience_min, load.patience_max);
   const bool has_room = client_->pending() < load.pending_max + (paging_ ? 1 : 0);
-  if (shared_.test.draw_question && random_.Chance(1, 3)) {
-    if (has_room) Ask(now, patience);
+  if (shared_.test.draw_question && (id() == load.reader || random_.Chance(1, 3))) {
+    if (has_room) random_.Chance(1, 3) ? AskLocal(now, patience) : void(Ask(now, patience));
   } else if (opening_or_closing_) {
     return;
   } else if (!client_->validity().IsOpen()) {
@@ -117,17 +117,25 @@ CallId MachineClient::Call(Instant now, WhenLate when_late, std::optional<Durati
 CallId MachineClient::Ask(Instant now, std::optional<Duration> timeout) {
   Random random(random_.Next());
   const std::string payload = shared_.test.draw_question(random);
-  const CallId call = client_->Ask(now, payload, timeout);
+  const CallId call = client_->Ask(now, Encode(service::Inquiry{Question{payload}}), timeout);
   tickets_[call] = shared_.judge.OnAsked(id(), Exchange::Kind::kQuestion, payload);
   shared_.drawing.OnAsked(id(), call, Payload::kQuestion, payload);
   return call;
+}
+
+// The server judges it, since the history has only what must be linearizable.
+void MachineClient::AskLocal(Instant now, Duration timeout) {
+  Random random(random_.Next());
+  service::LocalInquiry inquiry{shared_.test.draw_question(random)};
+  if (random.Chance(2, 3)) inquiry.max_age = LogUniform(random, milliseconds{1}, seconds{10});
+  local_reads_.insert(client_->Ask(now, Encode(service::Inquiry{std::move(inquiry)}), timeout));
 }
 
 void MachineClient::Subscribe(Instant now) {
   if (!subscription_) subscription_ = shared_.judge.events().DrawRead(random_);
   if (!subscription_) return;
   acknowledged_at_paging_ = shared_.judge.acknowledged();
-  paging_ = client_->Ask(now, std::string(detail::kAsksForEvents) + Encode(*subscription_));
+  paging_ = client_->Ask(now, Encode(service::Inquiry{*subscription_}));
 }
 
 void MachineClient::OnPage(const CallEnd& end) {
@@ -147,7 +155,7 @@ void MachineClient::OnPage(const CallEnd& end) {
 
 void MachineClient::OnMessage(const Line& from, const std::string& bytes) {
   shared_.drawing.OnResponse(id(), from.socket, bytes);
-  const SessionResponse response = *Decode<SessionResponse>(bytes);
+  const SessionResponse response = *paxos::detail::DecodeWithReasons<SessionResponse>(bytes);
   if (paxos::detail::BusyNoticeIn(response) != nullptr)
     return Turn([&](Instant now) { client_->OnBusy(now, from.link); });
   batches_->OnAnswer(response.id, response.answer);
@@ -188,6 +196,7 @@ void MachineClient::Send(const SessionRequest& request) {
 void MachineClient::OnEnded(const EndedCall& ended) {
   if (opening_or_closing_ == ended.call) return opening_or_closing_.reset();
   if (paging_ == ended.call) return OnPage(ended.end);
+  if (local_reads_.erase(ended.call) > 0) return;
   if (awaited_ == ended.call) OnAwaitedEnded(ended.end);
   const MachineJudge::Ticket ticket = tickets_.at(ended.call);
   if (const auto* reply = std::get_if<CallAnswered>(&ended.end)) {

@@ -3,14 +3,14 @@
 // session. It follows the machine's events, if there are any. After the healing it makes a last
 // call, asks a last question, and closes the session.
 //
-// It makes no local reads and has no user name, and `paxsim check` does not read its history. Three
-// parts of a Service are not simulated: the NearPort, proposing a call without decoding it, and the
-// client's limit on sent bytes.
+// It has no user name, and `paxsim check` does not read its history. Two parts of a Service are not
+// simulated: the NearPort, and the client's limit on sent bytes.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "paxos/session/client.h"
@@ -30,6 +30,8 @@ struct MachineLoad {
   Duration ttl_max{};
   std::size_t pending_max = 1;
   std::size_t burst_max = 1;  // things that a client does in one turn
+  // It only asks, and so stays with whichever server it has reached, such as a read replica.
+  ClientId reader{};
 };
 
 class MachineClient final : public ClientHost {
@@ -72,6 +74,7 @@ class MachineClient final : public ClientHost {
   void Open(Instant now);
   CallId Call(Instant now, WhenLate when_late, std::optional<Duration> timeout);
   CallId Ask(Instant now, std::optional<Duration> timeout);
+  void AskLocal(Instant now, Duration timeout);
   void Subscribe(Instant now);
   void OnPage(const CallEnd& end);
   void Send(const SessionRequest& request);
@@ -87,6 +90,7 @@ class MachineClient final : public ClientHost {
   std::optional<CallId> opening_or_closing_;
   std::optional<CallId> awaited_;                   // the last call, or the last question
   std::map<CallId, MachineJudge::Ticket> tickets_;  // of this life
+  std::set<CallId> local_reads_;
   // Its subscription, which outlives the process, and the page that is asked for.
   std::optional<ReadEmitted> subscription_;
   std::optional<CallId> paging_;

@@ -1,6 +1,7 @@
 #include "sim/machine/drawing.h"
 
 #include "paxos/codec/text_writer.h"
+#include "paxos/reasons.h"
 #include "sim/tools/picture.h"
 
 namespace paxos::sim {
@@ -25,7 +26,7 @@ void MachineDrawing::OnResponseSent(NodeId from, SocketId to, const std::string&
   if (picture_ == nullptr) return;
   picture_->Send(KeyOfResponse(to, bytes),
                  {picture_->now(), from.value(), std::nullopt, 0, "Response", 0,
-                  words_.OfResponse(*Decode<SessionResponse>(bytes))});
+                  words_.OfResponse(*paxos::detail::DecodeWithReasons<SessionResponse>(bytes))});
 }
 
 void MachineDrawing::OnResponse(ClientId to, SocketId from, const std::string& bytes) {

@@ -8,11 +8,6 @@
 
 namespace paxos::sim::detail {
 
-std::optional<ReadEmitted> EventsAskedBy(const Question& question) {
-  if (!question.payload.starts_with(kAsksForEvents)) return std::nullopt;
-  return *Decode<ReadEmitted>(std::string_view(question.payload).substr(kAsksForEvents.size()));
-}
-
 void EventJudge::OnEmitted(CommandIndex index, std::vector<EmittedEvent> events) {
   applied_ = index;
   std::uint32_t number = 0;

@@ -15,10 +15,6 @@
 
 namespace paxos::sim::detail {
 
-// A Question for events is this and a ReadEmitted.
-inline constexpr std::string_view kAsksForEvents = "\xff\xff events \xff\xff";
-std::optional<ReadEmitted> EventsAskedBy(const Question& question);
-
 class EventJudge {
  public:
   explicit EventJudge(std::size_t kept_bytes) : kept_bytes_(kept_bytes) {}

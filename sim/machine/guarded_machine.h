@@ -1,6 +1,7 @@
 // Stands between a server and its machine, and tells a SliceJudge of every use.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,6 +18,9 @@ class GuardedMachine final : public ServiceMachine, private DiskState {
  public:
   // Both must outlive it.
   GuardedMachine(ServiceMachine& real, SliceJudge& judge) : real_(real), judge_(judge) {}
+
+  using OnAnswer = std::function<void(std::string_view question, const std::string& answer)>;
+  void WhenAnswering(OnAnswer on_answer) { on_answer_ = std::move(on_answer); }
 
   void BeforeCommand(const ApplyContext& context) override {
     judge_.OnCommand(context);
@@ -50,7 +54,9 @@ class GuardedMachine final : public ServiceMachine, private DiskState {
   [[nodiscard]] std::string AnswerAtLevels(const Levels& levels,
                                            std::string_view question) const override {
     judge_.OnQuestion(levels);
-    return Use().AnswerAtLevels(levels, question);
+    std::string answer = Use().AnswerAtLevels(levels, question);
+    if (on_answer_) on_answer_(question, answer);
+    return answer;
   }
   [[nodiscard]] std::optional<LogTime> NextTickDue() const override { return Use().NextTickDue(); }
   [[nodiscard]] bool IsRevoked(SessionId id) const override { return Use().IsRevoked(id); }
@@ -98,6 +104,8 @@ class GuardedMachine final : public ServiceMachine, private DiskState {
     judge_.OnNote();
     return Database().WriteNote(note);
   }
+  void BeginQuestion() override { Database().BeginQuestion(); }
+  Status EndQuestion() override { return Database().EndQuestion(); }
   Status Commit() override { return Save().disk_state()->Commit(); }
   [[nodiscard]] Status failure() const override { return Database().failure(); }
   std::unique_ptr<FrozenState> FreezeCommitted() override { return Database().FreezeCommitted(); }
@@ -107,6 +115,7 @@ class GuardedMachine final : public ServiceMachine, private DiskState {
 
   ServiceMachine& real_;
   SliceJudge& judge_;
+  OnAnswer on_answer_;
 };
 
 }  // namespace paxos::sim::detail

@@ -7,6 +7,7 @@
 
 #include "paxos/check.h"
 #include "sim/audit/mistakes.h"
+#include "sim/faults/clock_swarm.h"
 #include "sim/faults/damage.h"
 
 namespace paxos::sim {
@@ -39,7 +40,17 @@ void MachineJudge::OnTold(Ticket ticket, const std::string& told) {
   ++totals_.replies;
   const std::optional<std::string>& reply = fates_[ticket].reply;
   PAXOS_CHECK("INV-11", reply == told, exchange.client, exchange.asked, told, reply);
-  acknowledged_ = std::max(acknowledged_, exchange.context->index);
+  acknowledgements_.Add(exchange.context->index, now());
+}
+
+// The only slack is what clocks can hide. Their drift is for the server to allow for.
+void MachineJudge::CheckAge(CommandIndex state, std::optional<Duration> age, Time asked) const {
+  const FaultClasses& classes = cluster_->swarm().classes;
+  const std::optional<Duration> missed_for = acknowledgements_.MissedFor(state, asked);
+  if (!age || !missed_for || classes.Has(FaultClass::kBadClock)) return;
+  Duration slack = classes.Has(FaultClass::kCoarse) ? 10 * kGranuleMax : Duration{};
+  if (classes.Has(FaultClass::kSuspend)) slack += seconds{3};
+  PAXOS_CHECK("R2", *missed_for <= *age + slack, state, *age, *missed_for);
 }
 
 void MachineJudge::JudgeAnswer(Ticket question, const std::string& told) {

@@ -19,6 +19,7 @@
 #include "paxos/session/requests.h"
 #include "paxos/session/table.h"
 #include "sim/history/call_history.h"
+#include "sim/judges/acknowledgements.h"
 #include "sim/machine/checked_machine.h"
 #include "sim/machine/events.h"
 #include "sim/machine/marks.h"
@@ -66,7 +67,11 @@ class MachineJudge final : public Observer {
   [[nodiscard]] const Invariants& chosen() const { return cluster_->invariants(); }
   [[nodiscard]] const detail::EventJudge& events() const { return events_; }
   // The last command whose reply a client has.
-  [[nodiscard]] CommandIndex acknowledged() const { return acknowledged_; }
+  [[nodiscard]] CommandIndex acknowledged() const { return acknowledgements_.last(); }
+  [[nodiscard]] Time now() const { return cluster_->now(); }
+  // [R2] A server says that its state, which is that after command `state`, had this age at
+  // `asked`.
+  void CheckAge(CommandIndex state, std::optional<Duration> age, Time asked) const;
 
   void OnApply(NodeId node, const ApplyContext& context, const Applied& applied) override;
 
@@ -113,7 +118,7 @@ class MachineJudge final : public Observer {
   detail::EventJudge events_;
   std::optional<detail::NewCalls> new_calls_;
   detail::TimeOfDayJudge times_of_day_;
-  CommandIndex acknowledged_{};
+  Acknowledgements acknowledgements_;
   const Cluster* cluster_ = nullptr;
   CallHistory own_history_;
   CallHistory* history_ = &own_history_;

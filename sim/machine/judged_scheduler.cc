@@ -9,22 +9,19 @@
 
 namespace paxos::sim::detail {
 
-JudgedScheduler::JudgedScheduler(SessionServer& server, ServiceMachine& machine, SliceJudge& slices,
-                                 const SessionServerOptions& options, const Slicing& slicing,
-                                 Scheduler::Tell tell)
-    : server_(server),
-      self_(options.replica.self),
+JudgedScheduler::JudgedScheduler(service::detail::Dispatcher& dispatcher, NodeId self,
+                                 SliceJudge& slices, const Slicing& slicing,
+                                 std::function<void(const Asker&)> on_asked)
+    : dispatcher_(dispatcher),
+      self_(self),
       slicing_(slicing),
       slices_(slices),
-      real_(server, machine, options.machine_stall_max,
-            [this, tell = std::move(tell)](const Asker& to, SessionAnswer answer) {
-              questions_.OnTold(to, answer);
-              tell(to, std::move(answer));
-            }) {
-  if (slicing.plain != nullptr) backlog_.emplace(server, real_, slicing.plain->chosen());
+      on_asked_(std::move(on_asked)) {
+  real_.ObserveBy(*this, slicing.question_ballast);
+  if (slicing.plain != nullptr) backlog_.emplace(server_, real_, slicing.plain->chosen());
   if (slicing.mode != SliceMode::kInline)
     real_.RunOn(std::bind_front(&JudgedScheduler::Begin, this));
-  server.node().SliceBy([this](Instant /*turn*/) { return ++reads_ > slicing_.reads_per_turn; });
+  server_.node().SliceBy([this](Instant /*turn*/) { return ++reads_ > slicing_.reads_per_turn; });
 }
 
 void JudgedScheduler::Start() {
@@ -32,28 +29,17 @@ void JudgedScheduler::Start() {
   slices_.OnStarted(server_.node());
 }
 
-bool JudgedScheduler::Admit(ConnectionId connection, std::size_t bytes) {
+void JudgedScheduler::OnAdmission(ConnectionId connection, std::size_t bytes, bool is_admitted) {
   const bool has_room = !slices_.since() || questions_.Admits(connection, bytes);
-  const bool is_admitted = real_.Admit(connection, bytes);
   PAXOS_CHECK("INV-40", is_admitted == has_room, self_, connection, has_room);
-  return is_admitted;
 }
 
-void JudgedScheduler::Ask(const Asker& asker, const std::string& question) {
-  const std::size_t bytes = question.size() + slicing_.question_ballast;
+void JudgedScheduler::OnAsked(const Asker& asker, std::size_t bytes) {
+  on_asked_(asker);
   questions_.OnAsked(asker, bytes);
-  real_.Ask(asker, bytes, [this, asker, question](ServiceMachine& machine, const Levels& levels) {
-    questions_.OnRuns(asker);
-    return QuestionAnswered{machine.AnswerAtLevels(levels, question)};
-  });
 }
 
-void JudgedScheduler::OnDisconnect(ConnectionId connection) {
-  questions_.OnDisconnect(connection);
-  real_.OnDisconnect(connection);
-}
-
-void JudgedScheduler::Turn(Instant now, const std::function<void()>& between) {
+void JudgedScheduler::Turn(Instant now) {
   now_ = now;
   reads_ = 0;
   EndIfDue();
@@ -61,16 +47,15 @@ void JudgedScheduler::Turn(Instant now, const std::function<void()>& between) {
   do {
     Drain();
     if (backlog_) backlog_->OnDrained(now, TimeInQuestions());
-    between();
-    real_.EndTurn();
+    dispatcher_.EndTurn(now);
   } while (EndIfDue());
   if (!server_.node().failed()) JudgeTurn();
 }
 
 void JudgedScheduler::Drain() {
-  if (slicing_.mode != SliceMode::kInline) return real_.Drain(now_);
+  if (slicing_.mode != SliceMode::kInline) return dispatcher_.Drain(now_);
   if (pace_ != nullptr) pace_->BeginInlineSlice();
-  slices_.Work([this] { real_.Drain(now_); });
+  slices_.Work([this] { dispatcher_.Drain(now_); });
   questions_.OnSliceEnd();
 }
 

@@ -1,5 +1,5 @@
-// The shipped ApplyScheduler of one process, with a simulated executor, and with the judges of its
-// slices, questions and backlog. Slices take time only with a SlowMachine, or in a Stall.
+// Gives the ApplyScheduler of one process a simulated executor, and judges its slices, questions
+// and backlog. Slices take time only with a SlowMachine, or in a Stall.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "paxos/session/apply_scheduler.h"
+#include "paxos/dispatch/dispatcher.h"
 #include "sim/machine/backlog_judge.h"
 #include "sim/machine/question_judge.h"
 #include "sim/machine/slice_judge.h"
@@ -28,33 +28,33 @@ struct Slicing {
   MachineJudge* plain = nullptr;  // null: nothing is compared with the chosen log
 };
 
-class JudgedScheduler {
+class JudgedScheduler final : private paxos::detail::QuestionObserver {
  public:
-  using Scheduler = paxos::detail::ApplyScheduler;
+  // The dispatcher's machine reports to `slices`. All references must outlive it. `on_asked` is
+  // told each question that the scheduler takes over.
+  JudgedScheduler(service::detail::Dispatcher& dispatcher, NodeId self, SliceJudge& slices,
+                  const Slicing& slicing, std::function<void(const Asker&)> on_asked);
 
-  // `machine` reports to `slices`. All references must outlive it.
-  JudgedScheduler(SessionServer& server, ServiceMachine& machine, SliceJudge& slices,
-                  const SessionServerOptions& options, const Slicing& slicing,
-                  Scheduler::Tell tell);
-
-  [[nodiscard]] Scheduler& real() { return real_; }
   void Start();
   void PaceBy(SlowMachine& pace) { pace_ = &pace; }
   // The next slice with such work lasts so long. Only for kWorksAtStart.
   void Stall(SliceWork work, Duration lasts) { stalls_[work] = lasts; }
 
-  // `between` runs between the scheduler's Drain and its EndTurn.
-  void Turn(Instant now, const std::function<void()>& between);
-  [[nodiscard]] Instant next_wakeup() const { return std::min(due_, real_.next_wakeup()); }
-
-  bool Admit(ConnectionId connection, std::size_t bytes);
-  bool AdmitQuestion(ConnectionId connection, const std::string& question) {
-    return Admit(connection, question.size() + slicing_.question_ballast);
-  }
-  void Ask(const Asker& asker, const std::string& question);
-  void OnDisconnect(ConnectionId connection);
+  // The dispatcher's Drain and EndTurn.
+  void Turn(Instant now);
+  [[nodiscard]] Instant next_wakeup() const { return due_; }
+  void OnDisconnect(ConnectionId connection) { questions_.OnDisconnect(connection); }
+  // Whose question the machine was given last.
+  [[nodiscard]] const Asker& asker() const { return asker_; }
 
  private:
+  void OnAdmission(ConnectionId connection, std::size_t bytes, bool is_admitted) override;
+  void OnAsked(const Asker& asker, std::size_t bytes) override;
+  void OnRuns(const Asker& asker) override { questions_.OnRuns(asker_ = asker); }
+  void OnTold(const Asker& to, const SessionAnswer& answer) override {
+    questions_.OnTold(to, answer);
+  }
+
   void Drain();
   void Begin(std::function<void()> slice, std::function<void()> then);
   bool IsSliceOver();
@@ -63,13 +63,16 @@ class JudgedScheduler {
   [[nodiscard]] std::optional<Duration> TimeInQuestions() const;
   void JudgeTurn();
 
-  SessionServer& server_;
+  service::detail::Dispatcher& dispatcher_;
+  SessionServer& server_ = dispatcher_.sessions();
+  paxos::detail::ApplyScheduler& real_ = dispatcher_.scheduler();
   const SessionTable& table_ = server_.sessions();
   const NodeId self_;
   const Slicing slicing_;
   SliceJudge& slices_;
   QuestionJudge questions_{self_};
-  Scheduler real_;
+  const std::function<void(const Asker&)> on_asked_;
+  Asker asker_;
   std::optional<BacklogJudge> backlog_;
   SlowMachine* pace_ = nullptr;
   std::map<SliceWork, Duration> stalls_;

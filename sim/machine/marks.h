@@ -16,6 +16,8 @@ enum class MachineMark : std::uint8_t {
   kEffectAfterGivingUp,
   kSessionExpired,
   kQuestionMeetsChange,
+  kLocalRead,
+  kReplicaAnswers,
   kEventsRead,
   kSubscriberFallsBehind,
   kMachinePaused,
@@ -36,7 +38,7 @@ enum class MachineMark : std::uint8_t {
   kFormerRefused,
 };
 
-inline constexpr std::array<NamedMark<MachineMark>, 25> kMachineMarks = {{
+inline constexpr std::array<NamedMark<MachineMark>, 27> kMachineMarks = {{
     {MachineMark::kCallRepeated, {"call-repeated", "a call stands in the log twice"}},
     {MachineMark::kCallWaits, {"call-waits", "Apply leaves a call without a reply"}},
     {MachineMark::kLateReply, {"late-reply", "the machine answers a call that has waited"}},
@@ -46,6 +48,9 @@ inline constexpr std::array<NamedMark<MachineMark>, 25> kMachineMarks = {{
     {MachineMark::kSessionExpired, {"session-expired", "a session ends since nobody renewed it"}},
     {MachineMark::kQuestionMeetsChange,
      {"question-meets-change", "the answer to a question changes while it is on its way"}},
+    {MachineMark::kLocalRead, {"local-read", "a server answers a local read with its age (R2)"}},
+    {MachineMark::kReplicaAnswers,
+     {"replica-answers", "a read replica answers a question or gives events (M2)"}},
     // ---- only for a machine that emits events
     {MachineMark::kEventsRead, {"events-read", "a subscriber gets events"}},
     {MachineMark::kSubscriberFallsBehind,

@@ -1,6 +1,6 @@
 #include "sim/machine/server.h"
 
-#include "sim/machine/events.h"
+#include "paxos/reasons.h"
 #include "sim/world/slow_machine.h"
 
 namespace paxos::sim {
@@ -13,14 +13,12 @@ MachineServer::MachineServer(const Seams& seams, const SessionServerOptions& opt
       drawing_(drawing),
       machine_(std::move(machine)),
       plain_(slicing.plain),
-      server_(options, guarded_, seams.storage, seams.transport, *this, &seams.observer),
-      apply_(server_, guarded_, slices_, options, slicing,
-             std::bind_front(&MachineServer::Tell, this)),
-      subscriptions_(
-          server_, apply_.real(), options.requests,
-          [this](const Asker& to, SessionAnswer answer) { Tell(to, std::move(answer)); },
-          [](ConnectionId /*connection*/) { return true; }) {
-  gate_.LookUpBy(apply_.real());
+      dispatcher_({options}, guarded_, seams.storage, seams.transport, *this, &seams.observer),
+      apply_(dispatcher_, self_, slices_, slicing,
+             std::bind_front(&detail::AnswerJudge::OnPassedOn, &answers_)) {
+  guarded_.WhenAnswering([this](std::string_view question, const std::string& answer) {
+    local_reads_.OnAnswered(apply_.asker(), question, answer, server_.applied());
+  });
 }
 
 Status MachineServer::Start(Instant now) {
@@ -36,89 +34,73 @@ bool MachineServer::LendMachine(detail::SlowMachine& pace) {
 }
 
 void MachineServer::OnClosed(SocketId socket) {
-  server_.OnDisconnect(ConnectionId{socket.value()});
-  gate_.OnDisconnect(ConnectionId{socket.value()});
-  subscriptions_.OnDisconnect(ConnectionId{socket.value()});
-  apply_.OnDisconnect(ConnectionId{socket.value()});
-  answers_.OnDisconnect(ConnectionId{socket.value()});
+  const ConnectionId connection{socket.value()};
+  dispatcher_.OnDisconnect(connection);
+  apply_.OnDisconnect(connection);
+  answers_.OnDisconnect(connection);
+  local_reads_.OnDisconnect(connection);
 }
 
 void MachineServer::OnBytes(Instant now, SocketId from, std::string_view bytes) {
   const SessionRequest request = *Decode<SessionRequest>(bytes);
-  const Asker asker{ConnectionId{from.value()}, request.id};
+  const ConnectionId connection{from.value()};
   now_ = now;
-  if (request.id == paxos::detail::kTieRequest)
-    return gate_.OnTies(asker.connection, std::get<Question>(request.body).payload);
-  answers_.OnRequest(asker, request.body);
-  const std::optional<SessionId> session = paxos::detail::SessionNamedIn(request.body);
-  if (!session || gate_.Admits(asker.connection, {*session})) return Serve(asker, request.body);
-  if (server_.IsLeading() && !apply_.Admit(asker.connection, bytes.size()))
-    return OnAnswer(asker, RetryReason::kOverloaded);
-  using GateFinding = paxos::detail::SessionGate::Finding;
-  gate_.Examine(
-      now, asker, {*session}, [this, request, session](const Asker& to, GateFinding finding) {
-        if (finding == GateFinding::kOwn) return Serve(to, request.body);
-        // All clients are of this cluster, so only a session that has ended may be turned away.
-        PAXOS_CHECK(
-            "X1",
-            session->value() <= server_.applied().value() && !server_.sessions().IsAlive(*session),
-            *session);
-        OnAnswer(to, EncodedResult{EncodeResult(SessionError::kExpired), server_.applied()});
-      });
+  if (request.id != paxos::detail::kTieRequest) NoteRequest({connection, request.id}, request.body);
+  const Status taken = dispatcher_.OnRequest(connection, bytes, /*is_admin=*/true);
+  PAXOS_CHECK("INV-43", taken.ok(), taken);
 }
 
-void MachineServer::Serve(const Asker& asker, const SessionRequestBody& request) {
-  std::visit([&](const auto& body) { On(now_, asker, body); }, request);
+void MachineServer::NoteRequest(const Asker& asker, const SessionRequestBody& body) {
+  answers_.OnRequest(asker, body);
+  const auto* question = std::get_if<Question>(&body);
+  if (question == nullptr) return;
+  const service::Inquiry inquiry = *Decode<service::Inquiry>(question->payload);
+  if (std::holds_alternative<ReadEmitted>(inquiry)) answers_.OnPassedOn(asker);
+  if (const auto* local = std::get_if<service::LocalInquiry>(&inquiry))
+    local_reads_.OnRequest(asker, *local);
 }
 
-// Clients have no certificates, so no call names a user.
-void MachineServer::On(Instant now, const Asker& asker, const SessionCall& call) {
-  if (!apply_.real().NeedsUsers().has_value()) return OnAnswer(asker, RetryReason::kOverloaded);
-  server_.SubmitEncoded(now, asker, {call.session, call.seq}, EncodeCommand(call));
+void MachineServer::OnServerInquiry(const Asker& asker, const service::Inquiry& inquiry,
+                                    bool /*is_admin*/) {
+  PAXOS_CHECK("INV-43", false, Verbatim{"no client has asked about the server"}, asker.request,
+              inquiry.index());
 }
 
-void MachineServer::On(Instant now, const Asker& asker, const KeepAlive& keep_alive) {
-  server_.OnKeepAlive(now, asker, keep_alive.session);
+// All clients are of this cluster, so only a session that has ended may be turned away.
+void MachineServer::OnTurnedAway(SessionId session) {
+  PAXOS_CHECK("X1",
+              session.value() <= server_.applied().value() && !server_.sessions().IsAlive(session),
+              session);
 }
 
-void MachineServer::On(Instant now, const Asker& asker, const Question& question) {
-  if (std::optional<ReadEmitted> read = detail::EventsAskedBy(question)) {
-    answers_.OnPassedOn(asker);
-    return subscriptions_.OnRequest(now, asker, *std::move(read));
-  }
-  if (!apply_.AdmitQuestion(asker.connection, question.payload))
-    return OnAnswer(asker, RetryReason::kOverloaded);
-  server_.Read(now, asker, [this, question](const Asker& to) {
-    answers_.OnPassedOn(to);
-    apply_.Ask(to, question.payload);
-  });
-}
-
-void MachineServer::Tell(const Asker& to, SessionAnswer answer) {
-  std::holds_alternative<CallWaits>(answer) ? answers_.OnWaits(to) : answers_.OnFinalAnswer(to);
-  responses_.emplace_back(to.connection, Encode(SessionResponse{to.request, std::move(answer)}));
-}
-
-void MachineServer::OnAnswer(const Asker& asker, ServerAnswer answer) {
-  if (std::holds_alternative<RetryReason>(answer)) apply_.real().OnPushedBack(asker.connection);
+void MachineServer::OnAnswer(const Asker& /*asker*/, const ServerAnswer& answer) {
   const auto* result = std::get_if<EncodedResult>(&answer);
   if (result != nullptr && result->index > server_.applied() && plain_ != nullptr)
     plain_->OnToldAhead(result->index, *Decode<SessionResult>(result->result));
+}
+
+void MachineServer::Send(ConnectionId to, const std::string& response) {
+  const auto [id, answer] = *paxos::detail::DecodeWithReasons<SessionResponse>(response);
+  const Asker asker{to, id};
   std::holds_alternative<CallWaits>(answer) ? answers_.OnWaits(asker)
                                             : answers_.OnFinalAnswer(asker);
-  responses_.emplace_back(asker.connection, EncodeResponse(asker.request, answer));
+  if (local_reads_.OnResponse(asker, answer)) plain_->Hit(MachineMark::kLocalRead);
+  if (plain_ != nullptr && std::holds_alternative<QuestionAnswered>(answer) &&
+      node().replica().configurations().newest().IsReadReplica(self_))
+    plain_->Hit(MachineMark::kReplicaAnswers);
+  responses_.emplace_back(to, response);
 }
 
 Instant MachineServer::next_wakeup() const {
-  return std::min({server_.next_wakeup(), subscriptions_.next_wakeup(), apply_.next_wakeup()});
+  return std::min(dispatcher_.next_wakeup(), apply_.next_wakeup());
 }
 
 void MachineServer::Drain(Instant now) {
   now_ = now;
-  apply_.Turn(now, [this] {
-    gate_.TellOfNewInstance();
-    subscriptions_.EndTurn(now_);
-  });
+  apply_.Turn(now);
+  // [R2] Few local reads come at the worst moment, so every turn is judged as if one had.
+  if (plain_ != nullptr && !node().failed())
+    plain_->CheckAge(server_.applied(), server_.AgeAt(now), plain_->now());
   if (!node().failed() && !node().replica().IsHandingOver()) answers_.OnTurnEnd(server_.requests());
   for (auto& [connection, bytes] : std::exchange(responses_, {})) {
     const SocketId to{connection.value()};

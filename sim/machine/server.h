@@ -1,4 +1,4 @@
-// One life of a server: the user's machine behind the shipped SessionServer. Requests and responses
+// One life of a server: the user's machine behind the shipped Dispatcher. Requests and responses
 // travel as the bytes that a socket would carry.
 #pragma once
 
@@ -9,18 +9,17 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/session/gate.h"
-#include "paxos/session/server.h"
-#include "paxos/session/subscriptions.h"
+#include "paxos/dispatch/dispatcher.h"
 #include "sim/machine/answer_judge.h"
 #include "sim/machine/drawing.h"
 #include "sim/machine/guarded_machine.h"
 #include "sim/machine/judged_scheduler.h"
+#include "sim/machine/local_read_judge.h"
 #include "sim/program.h"
 
 namespace paxos::sim {
 
-class MachineServer final : public Program, private SessionServerEvents {
+class MachineServer final : public Program, private service::detail::DispatcherOwner {
  public:
   // `drawing` must outlive it.
   MachineServer(const Seams& seams, const SessionServerOptions& options,
@@ -30,7 +29,7 @@ class MachineServer final : public Program, private SessionServerEvents {
   [[nodiscard]] Node& node() override { return server_.node(); }
   [[nodiscard]] const Node& node() const override { return server_.node(); }
   Status Start(Instant now) override;
-  void OnTime(Instant now) override { server_.OnTime(now); }
+  void OnTime(Instant now) override { server_.OnTime(now_ = now); }
   void Drain(Instant now) override;
   [[nodiscard]] Instant next_wakeup() const override;
   bool LendMachine(detail::SlowMachine& pace) override;
@@ -51,16 +50,16 @@ class MachineServer final : public Program, private SessionServerEvents {
   [[nodiscard]] detail::JudgedScheduler& scheduler() { return apply_; }
 
  private:
-  void OnAnswer(const Asker& asker, ServerAnswer answer) override;
-  void Serve(const Asker& asker, const SessionRequestBody& request);
-  void Tell(const Asker& to, SessionAnswer answer);
-  template <class Command>
-  void On(Instant now, const Asker& asker, const Command& command) {
-    server_.Submit(now, asker, command);
-  }
-  void On(Instant now, const Asker& asker, const SessionCall& call);
-  void On(Instant now, const Asker& asker, const KeepAlive& keep_alive);
-  void On(Instant now, const Asker& asker, const Question& question);
+  // Clients have no certificates, so no call names a user.
+  Instant Now() override { return now_; }
+  void Send(ConnectionId to, const std::string& response) override;
+  [[nodiscard]] bool HasRoom(ConnectionId /*connection*/) const override { return true; }
+  [[nodiscard]] std::string_view UserOf(ConnectionId /*connection*/) const override { return {}; }
+  void OnServerInquiry(const Asker& asker, const service::Inquiry& inquiry, bool is_admin) override;
+  void OnAnswer(const Asker& asker, const ServerAnswer& answer) override;
+  void OnTurnedAway(SessionId session) override;
+
+  void NoteRequest(const Asker& asker, const SessionRequestBody& body);
 
   NodeId self_;
   std::function<void(SocketId, std::string)> send_;
@@ -70,11 +69,11 @@ class MachineServer final : public Program, private SessionServerEvents {
   detail::SliceJudge slices_{self_, *machine_, plain_};
   detail::GuardedMachine guarded_{*machine_, slices_};
   detail::AnswerJudge answers_;
-  SessionServer server_;
+  detail::LocalReadJudge local_reads_{plain_};
+  service::detail::Dispatcher dispatcher_;
+  SessionServer& server_ = dispatcher_.sessions();
   detail::JudgedScheduler apply_;
-  paxos::detail::SessionGate gate_{server_, *this};
   Instant now_{};
-  paxos::detail::Subscriptions subscriptions_;
   const SessionTable& table_ = server_.sessions();  // judges may look while it is lent
   bool shows_state_ = true;
   std::vector<std::pair<ConnectionId, std::string>> responses_;  // of this turn

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "paxos/check.h"
+#include "paxos/reasons.h"
 #include "sim/judges/violation.h"
 #include "sim/machine/folders.h"
 #include "sim/machine/server.h"
@@ -167,7 +168,9 @@ class StallRun final : private SmallWorld {
     Pass(kStep);
     return socket_;
   }
-  SocketId Ask(Host& at) { return Send(at, Question{test_.draw_question(random())}); }
+  SocketId Ask(Host& at) {
+    return Send(at, Question{Encode(service::Inquiry{Question{test_.draw_question(random())}})});
+  }
   SocketId Call() {
     return Send(*leader_, SessionCall{.session = session_, .seq = ++seq_, .payload = call_});
   }
@@ -187,7 +190,7 @@ class StallRun final : private SmallWorld {
   }
 
   void OnResponse(SocketId socket, const std::string& bytes) {
-    const SessionResponse response = *Decode<SessionResponse>(bytes);
+    const SessionResponse response = *paxos::detail::DecodeWithReasons<SessionResponse>(bytes);
     if (response.id == RequestId{}) ++notices_[socket];
     if (response.id == RequestId{1})
       Expect(answers_.emplace(socket, response.answer).second, "a request has one answer");

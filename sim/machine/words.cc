@@ -5,11 +5,12 @@
 #include <utility>
 
 #include "paxos/codec/text_writer.h"
+#include "paxos/dispatch/inquiries.h"
+#include "paxos/reasons.h"
 #include "paxos/session/terms.h"
 #include "paxos/session/tie.h"
 #include "sim/audit/audited_machine.h"
 #include "sim/audit/mistakes.h"
-#include "sim/machine/events.h"
 
 namespace paxos::sim {
 namespace {
@@ -25,7 +26,7 @@ class MachineTranscript final : public Transcript {
     const auto* text = std::get_if<Text>(&event.body);
     if (event.kind != EventKind::kSocket || text == nullptr) return Transcript::Describe(event);
     if (event.node != NodeId{}) return words_.OfRequest(*Decode<SessionRequest>(text->bytes));
-    return words_.OfResponse(*Decode<SessionResponse>(text->bytes));
+    return words_.OfResponse(*paxos::detail::DecodeWithReasons<SessionResponse>(text->bytes));
   }
   [[nodiscard]] std::string Describe(const Applied& applied) const override {
     return words_.OfReplies(applied);
@@ -89,8 +90,12 @@ std::string MachineWords::OfRequest(const SessionRequest& request) const {
   if (const auto* call = std::get_if<SessionCall>(&request.body)) return id + OfCall(*call);
   const auto* question = std::get_if<Question>(&request.body);
   if (question == nullptr) return id + ToText(request.body);
-  if (const auto read = detail::EventsAskedBy(*question)) return id + "events " + ToText(*read);
-  return id + "question " + Of(Payload::kQuestion, question->payload);
+  const service::Inquiry inquiry = *Decode<service::Inquiry>(question->payload);
+  if (const auto* read = std::get_if<ReadEmitted>(&inquiry)) return id + "events " + ToText(*read);
+  if (const auto* local = std::get_if<service::LocalInquiry>(&inquiry))
+    return id + "local question " + Of(Payload::kQuestion, local->question) +
+           " max_age=" + ToText(local->max_age);
+  return id + "question " + Of(Payload::kQuestion, std::get<Question>(inquiry).payload);
 }
 
 std::string MachineWords::OfResponse(const SessionResponse& response) const {

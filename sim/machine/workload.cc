@@ -48,11 +48,12 @@ MachineLoad DrawMachineLoad(const Swarm& swarm, std::size_t clients) {
   load.pending_max = LogUniform(random, 2, 8);
   if (swarm.classes.Has(FaultClass::kBatches))
     load.burst_max = load.pending_max = LogUniform(random, 3, 12);
+  if (clients > 2 && random.Chance(1, 2)) load.reader = ClientId{clients};
   return load;
 }
 
 SessionServerOptions MachineServerOptions(const Swarm& swarm) {
-  SessionServerOptions options{.age_check_interval = std::nullopt};  // no client reads locally
+  SessionServerOptions options{.age_check_interval = std::nullopt};
   for (std::uint64_t i = 1; i <= swarm.machines(); ++i)
     options.client_addresses[NodeId{i}] = EndpointOf(NodeId{i});
   Random random = Chance(swarm.seed).Of(Subject::kWorkload, 4);
@@ -62,6 +63,8 @@ SessionServerOptions MachineServerOptions(const Swarm& swarm) {
   if (swarm.classes.Has(FaultClass::kBatches) && swarm.classes.Has(FaultClass::kTinyKnobs))
     options.requests = {.requests_max = LogUniform(random, 12, 64),
                         .requests_per_connection_max = LogUniform(random, 3, 16)};
+  if (random.Chance(1, 2))
+    options.age_check_interval = LogUniform(random, milliseconds{500}, seconds{5});
   return options;
 }
 

@@ -52,7 +52,7 @@ class LoneServer {
     const std::string self =
         "a=127.0.0.1:" + std::to_string(ports[0]) + ",127.0.0.1:" + std::to_string(ports[1]);
     PAXOS_CHECK("FUZZ", Service::Init(options, {"fuzz", "a", {self}}).ok());
-    server_ = *Server::Start(
+    server_ = *Group::Start(
         runtime_, detail::LaunchOptions(options), *ReadSetup(options.directory), machine_,
         [](Ending /*ending*/, const Status& why) { PAXOS_CHECK("FUZZ", why.ok(), why); });
   }
@@ -107,7 +107,7 @@ class LoneServer {
   std::string folder_ = std::filesystem::temp_directory_path() / "quorate-fuzz-XXXXXX";
   net::Runtime runtime_;
   Echo machine_;
-  std::unique_ptr<Server> server_;
+  std::unique_ptr<Group> server_;
   Random random_{1};
   RequestId awaited_;
   SessionAnswer answer_;
@@ -169,7 +169,7 @@ void RunResponses(std::string_view bytes) {
       Reread<detail::VerdictReport>(answer->payload);
       Reread<MembersReport>(answer->payload);
       Reread<ChangeAnswer>(answer->payload);
-      Reread<LocalAnswer>(answer->payload);
+      Reread<LocalReport>(answer->payload);
       Reread<EmittedPage>(answer->payload);
       Reread<detail::Outline>(answer->payload);
       Reread<detail::HostResponse>(answer->payload);
@@ -245,7 +245,7 @@ Seeds Responses() {
   members.members.members.emplace_back();
   for (const std::string& payload :
        {Encode(StatusReport{}), Encode(members), Encode(detail::VerdictReport{}),
-        Encode(ChangeAnswer{}), Encode(LocalAnswer{"so", kTtl}),
+        Encode(ChangeAnswer{}), Encode(LocalReport{"so", kTtl}),
         Encode(EmittedPage{{EmittedEvent{}}}), Encode(detail::Outline{})})
     seeds.push_back(of(3, 1, QuestionAnswered{payload}));
   return seeds;

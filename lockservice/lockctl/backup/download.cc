@@ -7,6 +7,7 @@
 #include "lockservice/protocol.h"
 #include "net/address.h"
 #include "net/service/admin/download.h"
+#include "net/service/protocol.h"
 
 namespace lockservice {
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/clients/port_protocol.h"
+#include "net/service/protocol.h"
 
 namespace paxos::service::detail {
 

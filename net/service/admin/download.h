@@ -15,9 +15,6 @@
 
 namespace paxos::service::detail {
 
-// How a refusal begins that is for lack of a right.
-inline constexpr std::string_view kBackupForbidden = "not permitted: ";
-
 struct BackupSource {
   std::vector<std::string> endpoints{};
   ClusterId cluster{};  // 0: any

@@ -39,7 +39,9 @@ Outcome AskAndWait(const ClientOptions& options, const Ask& ask) try {
 
 void AskLocal(Caller& caller, const LocalInquiry& inquiry, Callback<LocalAnswer> on_end) {
   caller.Ask(inquiry, [on_end = std::move(on_end)](const Result<std::string>& answer) {
-    on_end(Decoded<LocalAnswer>(answer));
+    Result<LocalReport> report = Decoded<LocalReport>(answer);
+    if (!report) return on_end(report.error());
+    on_end(LocalAnswer{std::move(report->answer), report->age});
   });
 }
 

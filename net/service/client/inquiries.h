@@ -4,6 +4,7 @@
 #include <string>
 
 #include "net/service/client/caller.h"
+#include "net/service/local_answer.h"
 #include "net/service/server/history.h"
 
 namespace paxos::service {

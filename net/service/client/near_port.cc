@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "net/service/protocol.h"
-#include "net/service/server/client_ports.h"
 #include "paxos/codec/batch.h"
 
 namespace paxos::service::detail {
@@ -143,7 +142,7 @@ void NearPort::Serve(const std::shared_ptr<Link>& link) {
     const auto encoded = link->is_cut_off ? std::nullopt : link->NextRequest();
     if (!encoded) return;
     bytes += kFrameHeaderBytes + encoded->size();
-    const Status taken = PassRequest(*events_, link->id, *encoded, /*is_admin=*/true);
+    const Status taken = events_->OnRequest(link->id, *encoded, /*is_admin=*/true);
     if (!taken.ok()) link->CutOff(taken);
   }
   Post([this, link] { Serve(link); });

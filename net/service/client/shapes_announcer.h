@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "net/service/shapes_notice.h"
+#include "paxos/dispatch/shapes_notice.h"
 #include "paxos/session/ascending_map.h"
 #include "paxos/session/client.h"
 #include "paxos/session/requests.h"

@@ -1,4 +1,4 @@
-// What the parts of a Server are given, as it follows from its ServiceOptions and its Setup.
+// What the parts of a Group are given, as it follows from its ServiceOptions and its Setup.
 #pragma once
 
 #include <functional>

@@ -4,10 +4,8 @@
 
 #include "net/node_loop.h"
 #include "net/runtime.h"
-#include "net/service/admin/download.h"
 #include "net/service/certificates.h"
 #include "net/service/protocol.h"
-#include "paxos/session/call_view.h"
 #include "paxos/session/gate.h"
 
 namespace paxos::service {
@@ -45,22 +43,6 @@ bool NeedsNoRight(const SessionRequest& request) {
 }
 
 }  // namespace
-
-Status detail::PassRequest(ClientPortEvents& events, ConnectionId from, std::string_view bytes,
-                           bool is_admin) {
-  static_assert(FirstByteOf<SessionCall, SessionRequestBody>() ==
-                FirstByteOf<SessionCall, SessionCommand>());
-  BinaryReader reader(bytes);
-  Asker asker{from};
-  reader.Read(asker.request);
-  const std::string_view body = bytes.substr(bytes.size() - reader.remaining());
-  paxos::detail::CallView call;
-  if (paxos::detail::ReadsAlternative<SessionCall, SessionRequestBody>(reader) &&
-      call.ReadRest(reader) && events.TakeCall(asker, {call.session, call.seq}, body, is_admin))
-    return Status::Ok();
-  const auto request = Decode<SessionRequest>(bytes);
-  return request ? events.OnRequest(asker, request->body, is_admin) : request.error();
-}
 
 class ClientPorts::Port final : public net::detail::ClientListener::Client {
  public:
@@ -102,10 +84,10 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
 
   Status OnRequest(const Frame& frame) override {
     if (frame.group < detail::kReasonsGroup) return RefuseOldClient(frame.payload);
-    if (IsAdmitted()) return detail::PassRequest(owner_.events_, id(), frame.payload, IsAdmin());
+    if (IsAdmitted()) return owner_.events_.OnRequest(id(), frame.payload, IsAdmin());
     const auto request = Decode<SessionRequest>(frame.payload);
     if (!request) return request.error();
-    if (is_known_) return OnRequestOfRemoved(*request);
+    if (is_known_) return OnRequestOfRemoved(*request, frame.payload);
     Answer(request->id,
            Refused{"this cluster serves only clients that show one of its certificates",
                    ErrorReason::kForbidden});
@@ -114,10 +96,9 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
 
   // [X1] A refusal would say that a call has had no effect, although it may have been sent before
   // the removal too. So the session is called expired, and the Open of the next one is refused.
-  Status OnRequestOfRemoved(const SessionRequest& request) {
+  Status OnRequestOfRemoved(const SessionRequest& request, std::string_view bytes) {
     const bool may_ask = IsAboutOwnRemoval(request, node_);
-    if (may_ask || NeedsNoRight(request))
-      return owner_.events_.OnRequest({id(), request.id}, request.body, may_ask);
+    if (may_ask || NeedsNoRight(request)) return owner_.events_.OnRequest(id(), bytes, may_ask);
     if (paxos::detail::SessionNamedIn(request.body))
       Answer(request.id, CommandResult{SessionError::kExpired, owner_.server_->applied()});
     else
@@ -200,15 +181,12 @@ Status ClientPorts::Open(net::Runtime& runtime, const net::Address& address, Clu
       .Annotate("the address for clients");
 }
 
-bool ClientPorts::Send(const Asker& to, const std::string& response) {
-  if (response.size() > ClientConnectionOptions().payload_bytes_max) return false;
-  if (detail::NearPort::IsNear(to.connection)) {
-    near_->Send(to.connection, response);
-  } else if (const auto* port = clients_.Find<Port>(to.connection)) {
+void ClientPorts::Send(ConnectionId to, const std::string& response) {
+  if (detail::NearPort::IsNear(to)) return near_->Send(to, response);
+  if (const auto* port = clients_.Find<Port>(to)) {
     port->connection().Send(FrameType::kClientResponse, 0,
                             [&](std::string* out) { out->append(response); });
   }
-  return true;
 }
 
 bool ClientPorts::HasRoom(ConnectionId connection) const {
@@ -232,7 +210,7 @@ std::string_view ClientPorts::HostOf(ConnectionId connection) const {
 void ClientPorts::SendToAll(const std::string& response) {
   near_->SendToAll(response);
   clients_.ForEach<Port>([&](const Port& port) {
-    if (port.is_known()) Send({port.id()}, response);
+    if (port.is_known()) Send(port.id(), response);
   });
 }
 

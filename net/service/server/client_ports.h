@@ -1,5 +1,5 @@
-// The protocol of a Service on its port for clients: takes their requests apart, and sends the
-// answers.
+// The protocol of a Service on its port for clients: finds out who they are, and passes on the
+// requests of those that it serves.
 #pragma once
 
 #include <memory>
@@ -12,29 +12,9 @@
 #include "net/listener.h"
 #include "net/service/client/near_port.h"
 #include "net/service/log.h"
-#include "paxos/session/requests.h"
+#include "net/service/protocol.h"
 
 namespace paxos::service {
-
-class ClientPortEvents {
- public:
-  virtual ~ClientPortEvents() = default;
-  // `is_admin`: the client may change the members. An error closes the connection.
-  virtual Status OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) = 0;
-  // Is offered each call first, as the command that it is in the log. False: OnRequest gets it.
-  virtual bool TakeCall(const Asker& /*asker*/, const CallKey& /*key*/,
-                        std::string_view /*command*/, bool /*is_admin*/) {
-    return false;
-  }
-  virtual void OnClient(ConnectionId connection) = 0;
-  virtual void OnClientGone(ConnectionId connection) = 0;
-};
-
-namespace detail {
-// Gives `events` an encoded SessionRequest. An error closes the connection.
-Status PassRequest(ClientPortEvents& events, ConnectionId from, std::string_view bytes,
-                   bool is_admin);
-}  // namespace detail
 
 class ClientPorts final {
  public:
@@ -53,8 +33,8 @@ class ClientPorts final {
   Status Open(net::Runtime& runtime, const net::Address& address, ClusterId cluster, NodeId self,
               const std::shared_ptr<const net::Tls>& tls,
               net::detail::SharedPort* shared_port = nullptr);
-  // `response` is an encoded SessionResponse. False: it is too large.
-  bool Send(const Asker& to, const std::string& response);
+  // `response` is an encoded SessionResponse.
+  void Send(ConnectionId to, const std::string& response);
   // Whether the connection is open, and has room for the largest reply.
   [[nodiscard]] bool HasRoom(ConnectionId connection) const;
   // As CallContext::user.

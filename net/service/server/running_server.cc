@@ -99,8 +99,8 @@ Status RunningServer::OpenHere(const LaunchOptions& options, const Setup& setup)
   if (Status free = options.stops_at_signals ? CheckSignalsAreFree() : Status::Ok(); !free.ok())
     return free;
   if (Status same = machine_->Follow(history_); !same.ok()) return same;
-  auto server = Server::Start(loop_.runtime(), options, setup, *machine_,
-                              std::bind_front(&RunningServer::End, this), &history_, &replay_);
+  auto server = Group::Start(loop_.runtime(), options, setup, *machine_,
+                             std::bind_front(&RunningServer::End, this), &history_, &replay_);
   if (!server) return server.error();
   server_ = *std::move(server);
   server_->WatchMachineBy([this] { return machine_->Complaint(); });

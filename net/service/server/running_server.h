@@ -1,4 +1,4 @@
-// A Server, its state machine and the loop that it runs on, as other threads see them. It turns
+// A Group, its state machine and the loop that it runs on, as other threads see them. It turns
 // whatever the machine or a callback throws into the server's end.
 #pragma once
 
@@ -75,7 +75,7 @@ class RunningServer final : private net::TurnHandler {
   History history_;
   std::optional<WatchedMachine> machine_;
   Instant publish_at_{};  // at the earliest
-  std::unique_ptr<Server> server_;
+  std::unique_ptr<Group> server_;
   bool is_making_way_ = false;
   Status why_;
   bool is_removed_ = false;

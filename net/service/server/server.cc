@@ -5,11 +5,12 @@
 
 #include "net/members/reach.h"
 #include "net/service/admin/ancestor.h"
+#include "net/service/epoch.h"
 #include "net/service/host/hosted_group.h"
 #include "net/service/server/tuning.h"
-#include "net/service/server/watched_machine.h"
 #include "net/slices.h"
 #include "net/starting.h"
+#include "net/tls/owned_nonce.h"
 #include "paxos/health.h"
 
 namespace paxos::service {
@@ -24,33 +25,23 @@ bool IsOpenToAnyHost(std::string_view host, const Inquiry& inquiry, const Replic
   return removal != nullptr && replica.configurations().WasRemoved(removal->node);
 }
 
-std::string TooLarge(const char* what) {
-  return std::string(what) + " is larger than " + std::to_string(kReplyBytesMax >> 20) +
-         " MiB, and cannot be sent: let clients ask for it in parts";
-}
-
-Result<std::string> AnswerAt(ServiceMachine& machine, const Levels& levels,
-                             const std::string& question) {
-  Result<std::string> answer = std::string();
-  DiskState* const database = machine.disk_state();
-  if (database != nullptr) database->BeginQuestion();
-  try {
-    answer = machine.AnswerAtLevels(levels, question);
-  } catch (const MachineThrew& threw) {
-    answer = Status(threw.code, threw.what());
-  }
-  const Status read = database != nullptr ? database->EndQuestion() : Status::Ok();
-  if (read.ok()) return answer;
-  return read.WithMessage("the state machine's Answer has failed: " + read.message());
+detail::DispatcherOptions DispatcherOptionsOf(const SessionServerOptions& sessions) {
+  const std::vector<NodeId>& founders = sessions.replica.membership.voters();
+  return {.sessions = sessions,
+          .first_session = SessionId{detail::IsRestored(founders)
+                                         ? detail::FirstOfEpoch(detail::EpochOf(founders))
+                                         : 0},
+          .owner_for = net::detail::OwnerFor,
+          .owned_nonce = net::detail::OwnedNonce};
 }
 
 }  // namespace
 
-Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime,
-                                              const detail::LaunchOptions& options,
-                                              const Setup& setup, ServiceMachine& machine,
-                                              OnEnd on_end, detail::History* history,
-                                              detail::ReplayProgress* replay) {
+Result<std::unique_ptr<Group>> Group::Start(net::Runtime& runtime,
+                                            const detail::LaunchOptions& options,
+                                            const Setup& setup, ServiceMachine& machine,
+                                            OnEnd on_end, detail::History* history,
+                                            detail::ReplayProgress* replay) {
   if (Status s = CheckAddresses(options, setup.self); !s.ok()) return s;
   if (Status s = detail::CheckCallsFit(options, setup.alpha); !s.ok()) return s;
   SessionServerOptions sessions = detail::SessionOptionsOf(options, setup, machine);
@@ -77,8 +68,8 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime,
     if (Status s = options.hosted->AttachToJournal(**disk); !s.ok()) return s;
   }
 
-  std::unique_ptr<Server> server(new Server(runtime, options, shell, parts, *std::move(disk),
-                                            sessions, machine, std::move(on_end)));
+  std::unique_ptr<Group> server(new Group(runtime, options, shell, parts, *std::move(disk),
+                                          sessions, machine, std::move(on_end)));
   server->sessions_.KeepTerms(std::move(terms));
   if (Status s = server->Replay(history); !s.ok()) return s;
   server->apply_.Start(net::Slices{});
@@ -107,12 +98,11 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime,
   return server;
 }
 
-Server::~Server() { lead_.WithdrawFence(); }
+Group::~Group() { lead_.WithdrawFence(); }
 
-Server::Server(net::Runtime& runtime, const detail::LaunchOptions& options,
-               const ShellOptions& shell, const detail::ShellParts& parts,
-               std::unique_ptr<storage::LevelDbStorage> disk, const SessionServerOptions& sessions,
-               ServiceMachine& machine, OnEnd on_end)
+Group::Group(net::Runtime& runtime, const detail::LaunchOptions& options, const ShellOptions& shell,
+             const detail::ShellParts& parts, std::unique_ptr<storage::LevelDbStorage> disk,
+             const SessionServerOptions& sessions, ServiceMachine& machine, OnEnd on_end)
     : runtime_(runtime),
       cluster_(shell.transport.cluster),
       on_end_(std::move(on_end)),
@@ -122,26 +112,14 @@ Server::Server(net::Runtime& runtime, const detail::LaunchOptions& options,
       has_own_transport_(options.transport != nullptr),
       disk_(std::move(disk)),
       shell_(runtime, shell, *disk_, parts),
-      sessions_(sessions, machine, *disk_, shell_.transport(), *this, &shell_.events()),
-      apply_(sessions_, machine, sessions.machine_stall_max,
-             std::bind_front(&Server::TellIfRoom, this)),
+      dispatcher_(DispatcherOptionsOf(sessions), machine, *disk_, shell_.transport(), *this,
+                  &shell_.events()),
       loop_(runtime, *this),
       ports_(*this, shell.log, &backups_),
-      typed_clients_(machine.own_shapes()),
-      subscriptions_(
-          sessions_, apply_, sessions.requests,
-          [this](const Asker& to, SessionAnswer answer) {
-            requests_.TellOfNewInstance();
-            if (!SendAnswer(to, answer)) OnAnswer(to, Refused{TooLarge("an event")});
-          },
-          [this](ConnectionId connection) { return ports_.HasRoom(connection); }),
       lead_(sessions_, options),
       on_members_(options.on_members) {
   sessions_.node().SliceBy(net::Slices{});  // for the reads that the loop answers itself
   ports_.LeadToLeaderOf(sessions_);
-  subscriptions_.AskForLevelsBy(
-      std::bind_front(&detail::TypedClients::LevelOfEvents, &typed_clients_));
-  requests_.EndSessionsOfBackup(sessions.replica.membership);
   shell_.AmendStatusBy([this](NodeStatus& status) {
     if (first_start_)
       paxos::detail::AddWait(status, first_start_->WhyItWaits(), VerdictCause::kFounding);
@@ -155,14 +133,14 @@ Server::Server(net::Runtime& runtime, const detail::LaunchOptions& options,
 // [N3] A restore is meant to replace whatever was at its addresses, also an earlier restore of the
 // same backup, whose founders have the same ids. So its founders claim addresses that no other
 // instance has. A leftover server is then a stranger, which can neither stop them nor show a fork.
-paxos::detail::Instance Server::Loop::OwnInstance() const {
+paxos::detail::Instance Group::Loop::OwnInstance() const {
   paxos::detail::Instance own = NodeLoop::OwnInstance();
   if (server_.is_restored_founder_) own.addresses ^= static_cast<std::uint32_t>(own.id.value());
   return own;
 }
 
 // [U2] A log that has ended in a bad record may go on with other commands than the history knows.
-Status Server::Replay(detail::History* history) {
+Status Group::Replay(detail::History* history) {
   if (history == nullptr) return shell_.Start(sessions_, loop_);
   const bool is_in_doubt = disk_->IsInDoubt();
   if (history->accepts_changes()) sessions_.node().PreferLogToSnapshot();
@@ -177,7 +155,7 @@ Status Server::Replay(detail::History* history) {
   return Status::Ok();
 }
 
-void Server::MakeWay(const std::function<void()>& then) {
+void Group::MakeWay(const std::function<void()>& then) {
   shell_.MakeWay([this, then] {
     if (stop_time_max_ <= Duration{}) return then();
     stop_.emplace(net::Now(), sessions_.node(), stop_time_max_, log_, then);
@@ -185,8 +163,8 @@ void Server::MakeWay(const std::function<void()>& then) {
 }
 
 // [N1]
-Status Server::TakePart(const Setup& setup, const ShellOptions& shell, storage::Worker* file_writer,
-                        const ClientOptions& asking) {
+Status Group::TakePart(const Setup& setup, const ShellOptions& shell, storage::Worker* file_writer,
+                       const ClientOptions& asking) {
   const auto open = [this] { return loop_.OpenNetwork().Annotate("the address for servers"); };
   if (setup.has_joined() || setup.others.empty() || node().durable() > DurableAtFounding())
     return open();
@@ -207,16 +185,16 @@ Status Server::TakePart(const Setup& setup, const ShellOptions& shell, storage::
 
 // A founder's disk that holds no more has never voted. Restore writes the first batch itself, with
 // a snapshot whose level is lower than that of any later one.
-PersistSeq Server::DurableAtFounding() const {
+PersistSeq Group::DurableAtFounding() const {
   const SnapshotInfo& snapshot = node().replica().compaction().newest();
   const bool is_restored =
       snapshot.mark == Slot{1} && snapshot.position.levels.core == kSnapshotLevel;
   return PersistSeq{is_restored ? 1U : 0U};
 }
 
-NodeStatus Server::status() const { return shell_.status(); }
+NodeStatus Group::status() const { return shell_.status(); }
 
-detail::ServerMetrics Server::MeasureAt(NodeStatus current) const {
+detail::ServerMetrics Group::MeasureAt(NodeStatus current) const {
   detail::ServerMetrics metrics = shell_.MeasureAt(std::move(current));
   metrics.requests = meters_.counts();
   metrics.sessions = open_sessions_;
@@ -226,32 +204,28 @@ detail::ServerMetrics Server::MeasureAt(NodeStatus current) const {
   return metrics;
 }
 
-void Server::HandOver(NodeId to) {
+void Group::HandOver(NodeId to) {
   if (placement_) return placement_->Offer(to);
   if (sessions_.IsLeading()) static_cast<void>(sessions_.node().HandOver(net::Now(), to));
 }
 
-Instant Server::EndTurn(Instant now) {
-  requests_.EndTurn();
+Instant Group::EndTurn(Instant now) {
   if (sessions_.next_wakeup() <= now) sessions_.OnTime(now);
   lead_.ReportIfLost();  // before a slice that runs in the turn
-  apply_.Drain(now);
+  dispatcher_.Drain(now);
   lead_.ReportIfLost();
   const auto access = apply_.TryAccess();
   const Instant tending = access ? TendMachine(now, access->machine) : kNever;
-  requests_.TellOfNewInstance();
-  subscriptions_.EndTurn(now);
   ports_.SendBackups(now);
-  apply_.EndTurn();
+  dispatcher_.EndTurn(now);
   meters_.EndTurn();
   const Instant stopping = stop_ ? stop_->OnTurn(now) : kNever;
   if (node().failed()) return kNever;
-  return std::min({stopping, sessions_.next_wakeup(), subscriptions_.next_wakeup(),
-                   apply_.next_wakeup(), tending});
+  return std::min({stopping, dispatcher_.next_wakeup(), tending});
 }
 
 // All that touches the machine, or that a program may expect on the machine's thread.
-Instant Server::TendMachine(Instant now, ServiceMachine& machine) {
+Instant Group::TendMachine(Instant now, ServiceMachine& machine) {
   TellOfMembers();
   lead_.ReportFence();
   open_sessions_ = sessions_.sessions().size();
@@ -268,21 +242,11 @@ Instant Server::TendMachine(Instant now, ServiceMachine& machine) {
 
 // The machine keeps the loop's thread, and it is the loop that moves if a slice takes long. So a
 // quick machine costs no switch between threads.
-void Server::UseStandbyThread() {
+void Group::UseStandbyThread() {
   apply_.RunOn(std::bind_front(&net::Runtime::RunErrandThen, &runtime_));
 }
 
-void Server::UseWorker(storage::Worker& worker) {
-  apply_.RunOn([this, &worker](std::function<void()> work, std::function<void()> then) {
-    worker.Do([this, work = std::move(work), then = std::move(then)] {
-      const LoopThread mark;
-      work();
-      runtime_.Post(then);
-    });
-  });
-}
-
-void Server::TellOfMembers() {
+void Group::TellOfMembers() {
   const std::uint64_t version = node().replica().configurations().newest().version;
   const bool has_changed = std::exchange(members_version_, version) != version;
   if (has_changed) {
@@ -295,7 +259,7 @@ void Server::TellOfMembers() {
 }
 
 // An address that this server has had before may be another server's.
-void Server::TellPortsOfMembers() {
+void Group::TellPortsOfMembers() {
   const Configuration members = node().replica().KnownMembers();
   const MemberInfo* const self = members.Find(node().replica().options().self);
   ports_.near()->SetAddress(self != nullptr ? self->client_address : "");
@@ -304,57 +268,33 @@ void Server::TellPortsOfMembers() {
   ports_.SetMemberNames(std::move(names));
 }
 
-// ---- what clients ask ----------------------------------------------------------------------
-
-Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) {
-  if (const auto* question = std::get_if<Question>(&body))
-    OnInquiry(asker, *question, is_admin);
-  else if (std::optional<Refused> refused = typed_clients_.OnRequest(asker, body))
-    OnAnswer(asker, *std::move(refused));
-  else
-    requests_.OnRequest(asker, body, is_admin);
-  return Status::Ok();
-}
-
-void Server::OnInquiry(const Asker& asker, const Question& question, bool is_admin) {
-  if (asker.request == paxos::detail::kTieRequest)
-    return requests_.OnTies(asker.connection, question.payload);
-  if (asker.request == detail::kShapesRequest)
-    return typed_clients_.OnNotice(asker.connection, question.payload);
-  if (!apply_.Admit(asker.connection, question.payload.size()))
-    return OnAnswer(asker, RetryReason::kOverloaded);
-  const Result<Inquiry> inquiry = Decode<Inquiry>(question.payload);
-  if (!inquiry)
-    return OnAnswer(asker,
-                    Refused{"this server does not know that question", ErrorReason::kOldServers});
-  const bool needs_admin = std::holds_alternative<MemberChange>(*inquiry) ||
-                           std::holds_alternative<HandOverInquiry>(*inquiry) ||
-                           std::holds_alternative<detail::HoldInquiry>(*inquiry) ||
-                           std::holds_alternative<detail::KeepInquiry>(*inquiry);
-  if (needs_admin && !is_admin &&
-      !IsOpenToAnyHost(ports_.HostOf(asker.connection), *inquiry, node().replica()))
-    return OnAnswer(asker, Refused{"this takes the certificate of a server, or of user admin",
-                                   ErrorReason::kForbidden});
-  if (std::optional<Refused> refused = typed_clients_.OnInquiry(asker, *inquiry))
-    return OnAnswer(asker, *std::move(refused));
-  std::visit([&](const auto& asked) { On(asker, asked); }, *inquiry);
-}
-
-void Server::On(const Asker& asker, const ReadEmitted& read) {
-  subscriptions_.OnRequest(net::Now(), asker, read);
-}
-
-void Server::OnClientGone(ConnectionId connection) {
-  sessions_.OnDisconnect(connection);
+void Group::OnClientGone(ConnectionId connection) {
+  dispatcher_.OnDisconnect(connection);
   backups_.OnDisconnect(connection);
-  requests_.OnDisconnect(connection);
-  subscriptions_.OnDisconnect(connection);
-  typed_clients_.OnDisconnect(connection);
-  apply_.OnDisconnect(connection);
   meters_.OnDisconnect(connection);
 }
 
-std::string Server::EncodedMembers() const {
+// ---- what clients ask about the server itself -----------------------------------------------
+
+void Group::OnServerInquiry(const Asker& asker, const Inquiry& inquiry, bool is_admin) {
+  const bool needs_admin = std::holds_alternative<MemberChange>(inquiry) ||
+                           std::holds_alternative<HandOverInquiry>(inquiry) ||
+                           std::holds_alternative<detail::HoldInquiry>(inquiry) ||
+                           std::holds_alternative<detail::KeepInquiry>(inquiry);
+  if (needs_admin && !is_admin &&
+      !IsOpenToAnyHost(ports_.HostOf(asker.connection), inquiry, node().replica()))
+    return dispatcher_.Refuse(asker, {"this takes the certificate of a server, or of user admin",
+                                      ErrorReason::kForbidden});
+  const auto answer = [&]<class Asked>(const Asked& asked) {
+    constexpr bool kIsForMachine = std::is_same_v<Asked, Question> ||
+                                   std::is_same_v<Asked, LocalInquiry> ||
+                                   std::is_same_v<Asked, ReadEmitted>;
+    if constexpr (!kIsForMachine) On(asker, asked);
+  };
+  std::visit(answer, inquiry);
+}
+
+std::string Group::EncodedMembers() const {
   MembersReport report{cluster_, node().members(net::Now())};
   for (const NodeId founder : report.members.founders)
     if (node().replica().RememberedDurable(founder) > DurableAtFounding())
@@ -362,103 +302,35 @@ std::string Server::EncodedMembers() const {
   return Encode(report);
 }
 
-std::string Server::MembersNews() const {
+std::string Group::MembersNews() const {
   return Encode(SessionResponse{RequestId{}, QuestionAnswered{EncodedMembers()}});
 }
 
-void Server::OnAnswer(const Asker& asker, ServerAnswer answer) {
-  if (std::holds_alternative<RetryReason>(answer) && asker.request != RequestId{})
-    apply_.OnPushedBack(asker.connection);
-  meters_.OnAnswer(asker, answer);
-  if (auto* refused = std::get_if<Refused>(&answer)) return TellIfRoom(asker, std::move(*refused));
-  typed_clients_.Adapt(asker, answer);
-  EncodeTo(asker.request, &response_);
-  AppendAnswer(answer, &response_);
-  if (!SendResponse(asker))
-    SendAnswer(asker, Refused{"the call has taken effect, but " + TooLarge("its reply"),
-                              ErrorReason::kReplyTooLarge});
+void Group::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {
+  dispatcher_.Tell(asker, Encode(StatusReport{status()}));
 }
 
-void Server::On(const Asker& asker, const Question& question) {
-  meters_.OnRead();
-  sessions_.Read(requests_.TimeOfCalls(), asker,
-                 [this, asked = question.payload](const Asker& to) mutable {
-                   AskMachine(to, std::move(asked), std::nullopt);
-                 });
-}
-
-void Server::On(const Asker& asker, const LocalInquiry& inquiry) {
-  meters_.OnRead();
-  if (!apply_.Admit(asker.connection, inquiry.question.size()))
-    return OnAnswer(asker, RetryReason::kOverloaded);
-  const auto look = [this, asked = inquiry.question](const Asker& to, std::optional<Duration> age) {
-    AskMachine(to, asked, LocalAnswer{{}, age});
-  };
-  sessions_.ReadLocal(net::Now(), asker, inquiry.max_age, look);
-}
-
-void Server::AskMachine(const Asker& asker, std::string question,
-                        std::optional<LocalAnswer> local) {
-  if (!ports_.HasRoom(asker.connection)) return OnAnswer(asker, RetryReason::kOverloaded);
-  if (node().replica().learner().loss() == Learner::Loss::kState)  // [H1] it has none to show
-    return OnAnswer(asker, NotLeader{});
-  const std::size_t bytes = question.size();
-  auto work = [question = std::move(question), local = std::move(local)](
-                  ServiceMachine& machine, const Levels& levels) -> SessionAnswer {
-    Result<std::string> answer = AnswerAt(machine, levels, question);
-    if (!answer) return Refused{answer.error().message(), ErrorReason::kUnspecified};
-    if (!local) return QuestionAnswered{*std::move(answer)};
-    return QuestionAnswered{Encode(LocalAnswer{*std::move(answer), local->age})};
-  };
-  apply_.Ask(asker, bytes, std::move(work));
-}
-
-bool Server::SendResponse(const Asker& asker) {
-  constexpr std::size_t kKeptBytesMax = 8192;
-  const bool fits = ports_.Send(asker, response_);
-  response_.clear();
-  if (response_.capacity() > kKeptBytesMax) response_.shrink_to_fit();
-  return fits;
-}
-
-bool Server::SendAnswer(const Asker& asker, const SessionAnswer& answer) {
-  BinaryWriter(&response_, paxos::detail::kReasonsVersion)
-      .Write(std::pair<RequestId, const SessionAnswer&>(asker.request, answer));
-  return SendResponse(asker);
-}
-
-void Server::TellIfRoom(const Asker& asker, SessionAnswer answer) {
-  if (std::holds_alternative<QuestionAnswered>(answer) && !ports_.HasRoom(asker.connection))
-    answer = RetryReason::kOverloaded;
-  typed_clients_.Adapt(asker, answer);
-  if (!SendAnswer(asker, answer)) OnAnswer(asker, Refused{TooLarge("the answer")});
-}
-
-void Server::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {
-  Tell(asker, Encode(StatusReport{status()}));
-}
-
-void Server::On(const Asker& asker, const detail::VerdictInquiry& /*inquiry*/) {
+void Group::On(const Asker& asker, const detail::VerdictInquiry& /*inquiry*/) {
   NodeStatus current = status();
   if (machine_complaint_)
     paxos::detail::AddWait(current, machine_complaint_(), VerdictCause::kSlowMachine);
-  Tell(asker, paxos::detail::EncodeWithReasons(
-                  detail::VerdictReport{{current}, current.verdict, current}));
+  dispatcher_.Tell(asker, paxos::detail::EncodeWithReasons(
+                              detail::VerdictReport{{current}, current.verdict, current}));
 }
 
-void Server::On(const Asker& asker, const OutlineInquiry& /*inquiry*/) {
+void Group::On(const Asker& asker, const OutlineInquiry& /*inquiry*/) {
   apply_.Ask(asker, 0, [this](ServiceMachine& /*machine*/, const Levels& /*levels*/) {
     return QuestionAnswered{Encode(history_ != nullptr ? history_->outline() : detail::Outline{})};
   });
 }
 
-void Server::On(const Asker& asker, const MembersInquiry& inquiry) {
-  const auto look = [this](const Asker& to) { Tell(to, EncodedMembers()); };
+void Group::On(const Asker& asker, const MembersInquiry& inquiry) {
+  const auto look = [this](const Asker& to) { dispatcher_.Tell(to, EncodedMembers()); };
   if (!inquiry.is_linearizable) return look(asker);
   sessions_.Read(net::Now(), asker, look);
 }
 
-void Server::On(const Asker& asker, const MemberChange& change) {
+void Group::On(const Asker& asker, const MemberChange& change) {
   const Status reach =
       net::detail::CheckChangeReaches(change, node().replica().KnownMembers().members);
   if (!reach.ok() && !has_own_transport_)
@@ -467,37 +339,32 @@ void Server::On(const Asker& asker, const MemberChange& change) {
 }
 
 // A successor that was asked for "anybody else" would hand over as well.
-void Server::On(const Asker& asker, const HandOverInquiry& inquiry) {
-  if (inquiry.to == NodeId{}) return OnAnswer(asker, Refused{"name the server that is to lead"});
+void Group::On(const Asker& asker, const HandOverInquiry& inquiry) {
+  if (inquiry.to == NodeId{}) return dispatcher_.Refuse(asker, {"name the server that is to lead"});
   Tell(asker, placement_ ? placement_->HandOver(inquiry.to)
                          : sessions_.node().HandOver(net::Now(), inquiry.to));
 }
 
-void Server::On(const Asker& asker, const detail::ShapesInquiry& /*inquiry*/) {
+void Group::On(const Asker& asker, const detail::ShapesInquiry& /*inquiry*/) {
   sessions_.Read(net::Now(), asker, [this](const Asker& to) {
-    Tell(to, std::string(sessions_.sessions().terms().shapes()));
+    dispatcher_.Tell(to, std::string(sessions_.sessions().terms().shapes()));
   });
 }
 
-void Server::On(const Asker& asker, const detail::HoldInquiry& inquiry) {
+void Group::On(const Asker& asker, const detail::HoldInquiry& inquiry) {
   if (!sessions_.IsLeading()) return sessions_.AnswerWhereToAsk(asker);
   Tell(asker, sessions_.terms()->Hold(inquiry.holds));
 }
 
-void Server::On(const Asker& asker, const detail::KeepInquiry& inquiry) {
+void Group::On(const Asker& asker, const detail::KeepInquiry& inquiry) {
   if (inquiry.keeper != node().replica().options().self || inquiry.token == 0)
-    return OnAnswer(asker, Refused{"another server than the named one is at this address"});
+    return dispatcher_.Refuse(asker, {"another server than the named one is at this address"});
   Tell(asker, sessions_.node().KeepState(net::Now(), inquiry.token));
 }
 
-void Server::Tell(const Asker& asker, const ChangeAnswer& answer) {
+void Group::Tell(const Asker& asker, const ChangeAnswer& answer) {
   if (answer.state == ChangeState::kNotLeader) return sessions_.AnswerWhereToAsk(asker);
-  Tell(asker, paxos::detail::EncodeWithReasons(answer));
-}
-
-void Server::Tell(const Asker& asker, std::string payload) {
-  if (!SendAnswer(asker, QuestionAnswered{std::move(payload)}))
-    OnAnswer(asker, Refused{TooLarge("the answer")});
+  dispatcher_.Tell(asker, paxos::detail::EncodeWithReasons(answer));
 }
 
 }  // namespace paxos::service

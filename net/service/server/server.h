@@ -1,6 +1,6 @@
-// One server of a service on a loop: the state machine and the protocol of its clients, in a Shell.
-// Service runs it on a thread of its own. A program that has a net::Runtime can run it there; it
-// must then catch MachineThrew, which comes out of the loop.
+// One running replica of a service: a Dispatcher between its ports and a Shell, which has the disk
+// and the peers. It has no thread. The turns of a net::Runtime step it, and MachineThrew comes out
+// of them.
 #pragma once
 
 #include <functional>
@@ -19,19 +19,16 @@
 #include "net/service/server/lead_reporter.h"
 #include "net/service/server/protection.h"
 #include "net/service/server/request_meters.h"
-#include "net/service/server/session_requests.h"
 #include "net/service/server/setup.h"
-#include "net/service/server/typed_clients.h"
 #include "net/service/shell.h"
 #include "net/tls/tls.h"
-#include "paxos/session/apply_scheduler.h"
-#include "paxos/session/subscriptions.h"
+#include "paxos/dispatch/dispatcher.h"
 #include "quorate/machine.h"
 #include "quorate/options.h"
 
 namespace paxos::service {
 
-class Server final : private ClientPortEvents, private SessionServerEvents {
+class Group final : private ClientPortEvents, private detail::DispatcherOwner {
  public:
   // Is told why the server cannot go on. It must not destroy the server.
   using OnEnd = std::function<void(Ending ending, const Status& why)>;
@@ -40,12 +37,12 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   // server, and the loop must not run again once the server is destroyed. `options.log` is not
   // null. A `history` is compared with the replay, saved, and shown to founders and joiners that
   // ask. It must outlive the server too.
-  static Result<std::unique_ptr<Server>> Start(net::Runtime& runtime,
-                                               const detail::LaunchOptions& options,
-                                               const Setup& setup, ServiceMachine& machine,
-                                               OnEnd on_end, detail::History* history = nullptr,
-                                               detail::ReplayProgress* replay = nullptr);
-  ~Server() override;
+  static Result<std::unique_ptr<Group>> Start(net::Runtime& runtime,
+                                              const detail::LaunchOptions& options,
+                                              const Setup& setup, ServiceMachine& machine,
+                                              OnEnd on_end, detail::History* history = nullptr,
+                                              detail::ReplayProgress* replay = nullptr);
+  ~Group() override;
 
   [[nodiscard]] const Node& node() const { return sessions_.node(); }
   [[nodiscard]] NodeStatus status() const;
@@ -70,24 +67,23 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   // The state machine works in errands of the runtime, which must not be on the program's
   // io_context.
   void UseStandbyThread();
-  // The state machine works there. The server must not be destroyed while it does.
-  void UseWorker(storage::Worker& worker);
 
  private:
   class Loop final : public net::NodeLoop {
    public:
-    Loop(net::Runtime& runtime, Server& server)
-        : NodeLoop(runtime, server.shell_.transport(), server.sessions_.node()), server_(server) {}
+    Loop(net::Runtime& runtime, Group& server)
+        : NodeLoop(runtime, server.shell_.transport(), server.dispatcher_.sessions().node()),
+          server_(server) {}
     Instant OnTurn(Instant now) override { return server_.EndTurn(now); }
     [[nodiscard]] paxos::detail::Instance OwnInstance() const override;
 
    private:
-    Server& server_;
+    Group& server_;
   };
 
-  Server(net::Runtime& runtime, const detail::LaunchOptions& options, const ShellOptions& shell,
-         const detail::ShellParts& parts, std::unique_ptr<storage::LevelDbStorage> disk,
-         const SessionServerOptions& sessions, ServiceMachine& machine, OnEnd on_end);
+  Group(net::Runtime& runtime, const detail::LaunchOptions& options, const ShellOptions& shell,
+        const detail::ShellParts& parts, std::unique_ptr<storage::LevelDbStorage> disk,
+        const SessionServerOptions& sessions, ServiceMachine& machine, OnEnd on_end);
   Status Replay(detail::History* history);
   Status TakePart(const Setup& setup, const ShellOptions& shell, storage::Worker* file_writer,
                   const ClientOptions& asking);
@@ -97,23 +93,28 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   void TellOfMembers();
   void TellPortsOfMembers();
 
-  // ---- what clients ask
-  Status OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) override;
-  bool TakeCall(const Asker& asker, const CallKey& key, std::string_view command,
-                bool is_admin) override {
-    meters_.OnCall(asker, requests_.TimeOfCalls());
-    return !typed_clients_.Watches(asker.connection) &&
-           requests_.TakeCall(asker, key, command, is_admin);
+  // ---- between the ports and the dispatcher
+  Status OnRequest(ConnectionId from, std::string_view request, bool is_admin) override {
+    return dispatcher_.OnRequest(from, request, is_admin);
   }
-  void OnInquiry(const Asker& asker, const Question& question, bool is_admin);
-  void OnClient(ConnectionId connection) override { ports_.Send({connection}, MembersNews()); }
-  [[nodiscard]] std::string EncodedMembers() const;
-  [[nodiscard]] std::string MembersNews() const;
+  void OnClient(ConnectionId connection) override { ports_.Send(connection, MembersNews()); }
   void OnClientGone(ConnectionId connection) override;
-  void OnAnswer(const Asker& asker, ServerAnswer answer) override;
-  void On(const Asker& asker, const ReadEmitted& read);
-  void On(const Asker& asker, const Question& question);
-  void On(const Asker& asker, const LocalInquiry& inquiry);
+  Instant Now() override { return net::Now(); }
+  void Send(ConnectionId to, const std::string& response) override { ports_.Send(to, response); }
+  [[nodiscard]] bool HasRoom(ConnectionId connection) const override {
+    return ports_.HasRoom(connection);
+  }
+  [[nodiscard]] std::string_view UserOf(ConnectionId connection) const override {
+    return ports_.UserOf(connection);
+  }
+  void OnCall(const Asker& asker, Instant now) override { meters_.OnCall(asker, now); }
+  void OnRead() override { meters_.OnRead(); }
+  void OnAnswer(const Asker& asker, const ServerAnswer& answer) override {
+    meters_.OnAnswer(asker, answer);
+  }
+
+  // ---- what clients ask about the server itself
+  void OnServerInquiry(const Asker& asker, const Inquiry& inquiry, bool is_admin) override;
   void On(const Asker& asker, const StatusInquiry& inquiry);
   void On(const Asker& asker, const MembersInquiry& inquiry);
   void On(const Asker& asker, const MemberChange& change);
@@ -123,13 +124,9 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   void On(const Asker& asker, const detail::ShapesInquiry& inquiry);
   void On(const Asker& asker, const detail::HoldInquiry& inquiry);
   void On(const Asker& asker, const detail::KeepInquiry& inquiry);
-  void AskMachine(const Asker& asker, std::string question, std::optional<LocalAnswer> local);
-  // These two are false if it is too large.
-  bool SendResponse(const Asker& asker);
-  bool SendAnswer(const Asker& asker, const SessionAnswer& answer);
-  void TellIfRoom(const Asker& asker, SessionAnswer answer);
+  [[nodiscard]] std::string EncodedMembers() const;
+  [[nodiscard]] std::string MembersNews() const;
   void Tell(const Asker& asker, const ChangeAnswer& answer);
-  void Tell(const Asker& asker, std::string payload);
 
   net::Runtime& runtime_;
   const ClusterId cluster_;
@@ -141,20 +138,17 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   std::function<std::string()> machine_complaint_;
   const std::unique_ptr<storage::LevelDbStorage> disk_;
   Shell shell_;
-  SessionServer sessions_;
-  paxos::detail::ApplyScheduler apply_;
+  detail::Dispatcher dispatcher_;
+  SessionServer& sessions_ = dispatcher_.sessions();
+  paxos::detail::ApplyScheduler& apply_ = dispatcher_.scheduler();
   Loop loop_;
   paxos::detail::Backups backups_{sessions_};
   ClientPorts ports_;
-  detail::TypedClients typed_clients_;
-  detail::SessionRequests requests_{sessions_, apply_, ports_, *this};
-  paxos::detail::Subscriptions subscriptions_;
   detail::LeadReporter lead_;
   std::optional<detail::LeadPlacement> placement_;  // on a Host
   detail::RequestMeters meters_;
   std::size_t open_sessions_ = 0;  // when the machine was last at rest
   decltype(ServiceOptions::on_members) on_members_;
-  std::string response_;  // kept from one to the next, to save allocations
   bool has_told_members_ = false;
   std::unique_ptr<FirstStart> first_start_;  // until that has its verdict
   std::uint64_t members_version_ = 0;        // that the clients were told

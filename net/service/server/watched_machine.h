@@ -10,16 +10,10 @@
 #include "net/service/admin/hang_watch.h"
 #include "net/service/log.h"
 #include "net/service/server/history.h"
+#include "paxos/dispatch/machine_threw.h"
 #include "quorate/machine.h"
 
 namespace paxos::service {
-
-// Takes the place of whatever the state machine threw, and says what to do.
-struct MachineThrew : std::runtime_error {
-  using std::runtime_error::runtime_error;
-  explicit MachineThrew(const Status& why) : runtime_error(why.message()), code(why.code()) {}
-  ErrorCode code = ErrorCode::kInternal;
-};
 
 namespace detail {
 // Of the exception that is being handled. It need not be a MachineThrew, since the machine's small

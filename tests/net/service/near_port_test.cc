@@ -1,7 +1,6 @@
 #include "net/service/client/near_port.h"
 
 #include "net/service/protocol.h"
-#include "net/service/server/client_ports.h"
 #include "tests/net/service/cluster.h"
 
 namespace paxos::service::near_port_test {
@@ -35,9 +34,8 @@ class NearPortTest : public testing::Test, ClientPortEvents {
     RunPosted(client_);
   }
 
-  Status OnRequest(const Asker& asker, const SessionRequestBody& /*body*/,
-                   bool /*is_admin*/) override {
-    port_->Send(asker.connection, ShortText(asker.request));
+  Status OnRequest(ConnectionId from, std::string_view request, bool /*is_admin*/) override {
+    port_->Send(from, ShortText(Decode<SessionRequest>(request)->id));
     return Status::Ok();
   }
   void OnClient(ConnectionId connection) override { id_ = connection; }

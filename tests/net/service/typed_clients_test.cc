@@ -1,5 +1,5 @@
 // Typed clients meet servers of another version of their program [U3].
-#include "net/service/server/typed_clients.h"
+#include "paxos/dispatch/typed_clients.h"
 
 #include "net/service/client/shapes_announcer.h"
 #include "quorate/typed.h"

@@ -16,8 +16,8 @@
 #include <string_view>
 #include <vector>
 
-#include "net/service/protocol.h"
-#include "net/service/shapes_notice.h"
+#include "paxos/dispatch/inquiries.h"
+#include "paxos/dispatch/shapes_notice.h"
 #include "paxos/session/server.h"
 #include "paxos/typed/shapes/cursor.h"
 

@@ -1,4 +1,4 @@
-#include "net/service/server/typed_clients.h"
+#include "paxos/dispatch/typed_clients.h"
 
 #include <algorithm>
 #include <utility>
@@ -169,7 +169,7 @@ void TypedClients::Adapt(const Asker& asker, SessionAnswer& answer) {
   const std::optional<OlderRequest> request = answered ? TakeRequest(asker) : std::nullopt;
   if (!request) return;
   if (request->awaits != Awaits::kLocalAnswer) return Rewrite(*request, answered->payload);
-  Result<LocalAnswer> local = Decode<LocalAnswer>(answered->payload);
+  Result<LocalReport> local = Decode<LocalReport>(answered->payload);
   if (!local) return;
   Rewrite(*request, local->answer);
   answered->payload = Encode(*local);
