@@ -1,34 +1,9 @@
 #include "net/service/survey.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
-#include "net/service/fleet/mismatches.h"
-
 namespace paxos::service {
-namespace {
-
-auto FreshnessOf(const MembersStatus& view) {
-  return std::tuple(view.version, view.leader == view.node, view.chosen, !view.members.empty());
-}
-
-void CountVoters(const Survey& survey, const std::string& name, GroupInfo& group) {
-  const MemberInfo* const leader =
-      detail::MemberWithId(group.members, group.members.leader.value_or(NodeId{}));
-  bool is_at_work = false;
-  for (const MemberStatus& each : group.members.members) {
-    if (each.member.role != MemberRole::kVoter) continue;
-    ++group.voters;
-    const ReplicaInfo* const replica = survey.FindReplica(name, each.member.node);
-    if (replica != nullptr && replica->verdict.is_ready) ++group.ready_voters;
-    is_at_work = is_at_work || (replica != nullptr && paxos::detail::IsAtWork(replica->verdict));
-  }
-  if (leader != nullptr && is_at_work) group.leader = leader->name;
-}
-
-}  // namespace
-
 const ReplicaInfo* HostInfo::ReplicaOf(const std::string& group) const {
   const auto found = std::ranges::lower_bound(replicas, group, {}, &ReplicaInfo::group);
   return found != replicas.end() && found->group == group ? &*found : nullptr;
@@ -68,30 +43,6 @@ const MemberInfo* detail::MemberWithId(const MembersStatus& members, NodeId node
 void detail::NoteReplica(Register& known, const ReplicaInfo& replica) {
   if (replica.members && IsFounded(*replica.members) && replica.instance.genesis != GenesisDigest{})
     known.Note(replica.group, replica.instance, RecordOf(*replica.members));
-}
-
-detail::FleetSurvey detail::SurveyOf(std::vector<HostInfo> hosts, Register known) {
-  std::ranges::sort(hosts, {},
-                    [](const HostInfo& host) { return std::tie(host.self.name, host.address); });
-  FleetSurvey survey{{.hosts = std::move(hosts),
-                      .retired_hosts = known.retired_hosts(),
-                      .retired_users = known.retired_users()},
-                     std::move(known)};
-  for (HostInfo& host : survey.hosts) {
-    host.is_retired = survey.known.retired_hosts().contains(host.self.name);
-    for (ReplicaInfo& replica : host.replicas) {
-      replica.has_ended = survey.known.HasEnded(replica.group, replica.instance);
-      if (host.is_retired || replica.has_ended) continue;
-      GroupInfo& group = survey.groups[replica.group];
-      if (!host.is_lone) NoteReplica(survey.known, replica);
-      group.instance = std::max(group.instance, replica.instance);
-      if (replica.members && FreshnessOf(*replica.members) > FreshnessOf(group.members))
-        group.members = *replica.members;
-    }
-  }
-  for (auto& [name, group] : survey.groups) CountVoters(survey, name, group);
-  CompareWithRegister(survey);
-  return survey;
 }
 
 std::string ShortText(Mismatch::Kind kind) {

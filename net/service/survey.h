@@ -154,8 +154,6 @@ bool IsBroken(const ReplicaInfo& replica);
 Status CheckNoGroupIsMissed(const Survey& survey);
 // Notes its instance, if that is founded.
 void NoteReplica(Register& known, const ReplicaInfo& replica);
-// Sorts the hosts, and works out the groups and how they differ from `known`.
-FleetSurvey SurveyOf(std::vector<HostInfo> hosts, Register known = {});
 }  // namespace detail
 
 }  // namespace paxos::service

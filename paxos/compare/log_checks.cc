@@ -199,4 +199,11 @@ StateComparison LogChecks::Compare(const ReplicaView& view, const ComparedState&
   return result;
 }
 
+StateComparison AmongAwaited(StateComparison comparison, const Membership& awaited) {
+  std::erase_if(comparison.members, [&](const ComparedMember& member) {
+    return member.likeness >= Likeness::kAbsent && !awaited.Lists(member.node);
+  });
+  return comparison;
+}
+
 }  // namespace paxos::detail

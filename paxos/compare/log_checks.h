@@ -84,4 +84,7 @@ class LogChecks {
   std::set<NodeId> differing_;
 };
 
+// Drops the members that were not compared, unless they are `awaited` [C4].
+StateComparison AmongAwaited(StateComparison comparison, const Membership& awaited);
+
 }  // namespace paxos::detail

@@ -11,7 +11,7 @@
 #include "paxos/core/proposer.h"
 #include "paxos/liveness/election.h"
 #include "paxos/liveness/own_machine.h"
-#include "paxos/members/plan.h"
+#include "paxos/members/configuration.h"
 #include "paxos/options.h"
 #include "paxos/upgrade/upgrade.h"
 

@@ -96,4 +96,26 @@ bool SavedMembers::IsWellFormed() const {
          std::ranges::all_of(configurations, &Configuration::IsWellFormed);
 }
 
+Configuration Completed(Configuration configuration, const std::vector<MemberInfo>& given) {
+  for (const MemberInfo& known : given) {
+    MemberInfo* member = configuration.Find(known.node);
+    if (member == nullptr) continue;
+    if (configuration.version == 0 && member->priority == 0) member->priority = known.priority;
+    if (member->name.empty()) member->name = known.name;
+    if (member->peer_address.empty()) member->peer_address = known.peer_address;
+    if (member->client_address.empty()) member->client_address = known.client_address;
+  }
+  return configuration;
+}
+
+Configuration AsGiven(Configuration configuration, const std::vector<MemberInfo>& given) {
+  for (const MemberInfo& known : given) {
+    MemberInfo* member = configuration.Find(known.node);
+    if (member == nullptr || (member->has_moved && !known.has_moved)) continue;
+    if (!known.peer_address.empty()) member->peer_address = known.peer_address;
+    if (!known.client_address.empty()) member->client_address = known.client_address;
+  }
+  return Completed(std::move(configuration), given);
+}
+
 }  // namespace paxos

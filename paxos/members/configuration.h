@@ -120,4 +120,10 @@ void serialize(Archive& ar, MemberInfo& m, unsigned /*version*/) {
 PAXOS_SERIALIZE(Configuration, version, from, members);
 PAXOS_SERIALIZE(SavedMembers, configurations, removed);
 
+// With what `given` says where the log says nothing, as it does about the founders at first.
+Configuration Completed(Configuration configuration, const std::vector<MemberInfo>& given);
+// The same; and the addresses in `given` count more than those of the log, unless a member has
+// moved.
+Configuration AsGiven(Configuration configuration, const std::vector<MemberInfo>& given);
+
 }  // namespace paxos

@@ -11,6 +11,7 @@
 #include "paxos/core/replica_view.h"
 #include "paxos/members/change.h"
 #include "paxos/members/followers.h"
+#include "paxos/members/plan.h"
 
 namespace paxos::detail {
 

@@ -41,10 +41,4 @@ std::optional<Configuration> PlanStep(const Situation& situation, NodeId leader,
 // The voter whose place `change` gives up, if any.
 NodeId WhoGoes(const MemberChange& change);
 
-// With what `given` says where the log says nothing, as it does about the founders at first.
-Configuration Completed(Configuration configuration, const std::vector<MemberInfo>& given);
-// The same; and the addresses in `given` count more than those of the log, unless a member has
-// moved.
-Configuration AsGiven(Configuration configuration, const std::vector<MemberInfo>& given);
-
 }  // namespace paxos

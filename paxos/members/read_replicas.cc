@@ -33,11 +33,4 @@ Membership AwaitedMembers(const ReplicaView& view, const Followers* followers) {
   return Membership(std::move(nodes));
 }
 
-StateComparison AmongAwaited(StateComparison comparison, const Membership& awaited) {
-  std::erase_if(comparison.members, [&](const ComparedMember& member) {
-    return member.likeness >= Likeness::kAbsent && !awaited.Lists(member.node);
-  });
-  return comparison;
-}
-
 }  // namespace paxos::detail

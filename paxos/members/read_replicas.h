@@ -2,9 +2,9 @@
 // Quorums need none of this, since they count only voters.
 #pragma once
 
-#include "paxos/compare/comparison.h"
 #include "paxos/core/replica_view.h"
 #include "paxos/members/followers.h"
+#include "paxos/members/plan.h"
 
 namespace paxos::detail {
 
@@ -19,8 +19,5 @@ bool IsAbsentReadReplica(const ReplicaView& view, const Followers* followers, No
 
 // All members but the absent read replicas.
 Membership AwaitedMembers(const ReplicaView& view, const Followers* followers);
-
-// Drops the members that were not compared, unless they are `awaited` [C4].
-StateComparison AmongAwaited(StateComparison comparison, const Membership& awaited);
 
 }  // namespace paxos::detail

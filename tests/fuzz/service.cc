@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "net/service/fleet/backup_list.h"
+#include "net/service/fleet/mismatches.h"
 #include "net/service/host/host_protocol.h"
 #include "net/service/server/server.h"
 #include "net/service/survey.h"

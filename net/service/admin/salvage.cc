@@ -10,7 +10,7 @@
 #include "net/service/admin/in_sessions.h"
 #include "net/service/admin/scratch_copy.h"
 #include "net/service/admin/stored_state.h"
-#include "net/service/host/host_journal.h"
+#include "net/service/host/journal_share.h"
 #include "net/service/server/setup.h"
 #include "paxos/snapshots/checkpoint_note.h"
 #include "storage/adoption.h"

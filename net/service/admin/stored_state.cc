@@ -5,7 +5,7 @@
 
 #include "net/runtime.h"
 #include "net/service/admin/scratch_copy.h"
-#include "net/service/host/host_journal.h"
+#include "net/service/host/journal_share.h"
 #include "net/service/shortage.h"
 #include "paxos/node.h"
 #include "storage/data_directory.h"

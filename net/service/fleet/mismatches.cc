@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
+#include <utility>
 
 namespace paxos::service::detail {
 namespace {
@@ -59,6 +61,24 @@ void NoteLeftOvers(FleetSurvey& survey, const HostInfo& host) {
                       (obeys ? "If that lasts, `quoratectl repair` the host"
                              : "Stop the host, and remove that group's directory")}});
   }
+}
+
+auto FreshnessOf(const MembersStatus& view) {
+  return std::tuple(view.version, view.leader == view.node, view.chosen, !view.members.empty());
+}
+
+void CountVoters(const Survey& survey, const std::string& name, GroupInfo& group) {
+  const MemberInfo* const leader =
+      MemberWithId(group.members, group.members.leader.value_or(NodeId{}));
+  bool is_at_work = false;
+  for (const MemberStatus& each : group.members.members) {
+    if (each.member.role != MemberRole::kVoter) continue;
+    ++group.voters;
+    const ReplicaInfo* const replica = survey.FindReplica(name, each.member.node);
+    if (replica != nullptr && replica->verdict.is_ready) ++group.ready_voters;
+    is_at_work = is_at_work || (replica != nullptr && paxos::detail::IsAtWork(replica->verdict));
+  }
+  if (leader != nullptr && is_at_work) group.leader = leader->name;
 }
 
 }  // namespace
@@ -166,6 +186,30 @@ std::string ListOfNames(const std::vector<std::string>& names) {
   std::string list;
   for (const std::string& name : names) list += (list.empty() ? "" : ", ") + name;
   return list;
+}
+
+FleetSurvey SurveyOf(std::vector<HostInfo> hosts, Register known) {
+  std::ranges::sort(hosts, {},
+                    [](const HostInfo& host) { return std::tie(host.self.name, host.address); });
+  FleetSurvey survey{{.hosts = std::move(hosts),
+                      .retired_hosts = known.retired_hosts(),
+                      .retired_users = known.retired_users()},
+                     std::move(known)};
+  for (HostInfo& host : survey.hosts) {
+    host.is_retired = survey.known.retired_hosts().contains(host.self.name);
+    for (ReplicaInfo& replica : host.replicas) {
+      replica.has_ended = survey.known.HasEnded(replica.group, replica.instance);
+      if (host.is_retired || replica.has_ended) continue;
+      GroupInfo& group = survey.groups[replica.group];
+      if (!host.is_lone) NoteReplica(survey.known, replica);
+      group.instance = std::max(group.instance, replica.instance);
+      if (replica.members && FreshnessOf(*replica.members) > FreshnessOf(group.members))
+        group.members = *replica.members;
+    }
+  }
+  for (auto& [name, group] : survey.groups) CountVoters(survey, name, group);
+  CompareWithRegister(survey);
+  return survey;
 }
 
 }  // namespace paxos::service::detail

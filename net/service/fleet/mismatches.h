@@ -19,6 +19,8 @@ std::vector<LivingInstance> LivingInstancesOf(const FleetSurvey& survey, const s
 // All instances of the name were deleted, and there is one.
 bool IsDeleted(const FleetSurvey& survey, const std::string& group);
 
+// Sorts the hosts, and works out the groups and how they differ from `known`.
+FleetSurvey SurveyOf(std::vector<HostInfo> hosts, Register known = {});
 // Fills Survey::mismatches, and HostInfo::is_in_use of hosts that have lost their groups.
 void CompareWithRegister(FleetSurvey& survey);
 // The first of the mismatches, and how many there are. Only that of `only`, unless that is empty.

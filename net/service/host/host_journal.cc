@@ -218,20 +218,4 @@ void HostJournal::Forget(const std::string& group) {
   for (const auto& [id, share] : journal_->SharesOf(cluster)) journal_->Forget(id);
 }
 
-// By its path's words, since the directory may be a link to another disk.
-std::string JournalBeside(const std::string& directory) {
-  std::error_code ignored;
-  const auto host = (std::filesystem::absolute(directory, ignored) / "../..").lexically_normal();
-  return HostDirectory(host.parent_path()).JournalPath();
-}
-
-Result<std::optional<JournalShare>> ReadJournalShare(const std::string& directory) {
-  const ShareId id{storage::ReadIdentity(directory).value_or(storage::Identity{}).journal_share};
-  if (id == ShareId{}) return std::optional<JournalShare>();
-  auto content = storage::detail::ReadJournal(JournalBeside(directory));
-  if (!content) return content.error();
-  if (auto share = content->shares.extract(id)) return std::optional(std::move(share.mapped()));
-  return storage::detail::RefusalWithoutJournal().Annotate("data directory " + directory);
-}
-
 }  // namespace paxos::service::detail

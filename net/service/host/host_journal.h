@@ -66,10 +66,4 @@ class HostJournal {
   std::unique_ptr<storage::detail::Journal> journal_ PAXOS_GUARDED_BY(mutex_);
 };
 
-// For who reads a group's directory without its host. None: the directory names no share, or its
-// identity is unreadable. kConflict: no journal beside it has that share.
-Result<std::optional<storage::detail::JournalShare>> ReadJournalShare(const std::string& directory);
-// Where its journal would be.
-std::string JournalBeside(const std::string& directory);
-
 }  // namespace paxos::service::detail

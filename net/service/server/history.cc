@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "net/service/host/host_journal.h"
+#include "net/service/host/journal_share.h"
 #include "net/service/server/setup.h"
 #include "paxos/check.h"
 #include "paxos/codec/crc32c.h"

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "net/service/fleet/creation_plan.h"
+#include "net/service/fleet/mismatches.h"
 #include "paxos/random.h"
 
 namespace paxos::service::plans_test {
