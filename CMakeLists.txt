@@ -60,15 +60,22 @@ include(cmake/pieces.cmake)
 include(cmake/precompiled.cmake)
 include(cmake/headers.cmake)
 
-# quorate_library(<name> [WITHOUT <room>...] [API <header>...] [FRONT <name>...] LINK <target>...): the library of
-# the current folder. It is made of every .cc and .h there and in its rooms (subfolders), except those named behind
+# quorate_library(<name> [WITHOUT <room>...] [ALSO <folder>] [API <header>...] [FRONT <name>...] LINK <target>...):
+# the library of the current folder, and of the one in the tree that ALSO names.
+# It is made of every .cc and .h there and in its rooms (subfolders), except those named behind
 # WITHOUT. With API, only those headers are offered to users and compiled alone. FRONT names its headers in quorate/.
 # Of its headers, those are installed that cmake/public_headers.cmake finds.
 # A header includes as "<folder>/<room>/<name>.h".
 function(quorate_library folder)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "WITHOUT;API;FRONT;LINK")
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
-  file(GLOB_RECURSE headers CONFIGURE_DEPENDS *.h)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "ALSO" "WITHOUT;API;FRONT;LINK")
+  set(folders ${CMAKE_CURRENT_SOURCE_DIR})
+  if(arg_ALSO)
+    list(APPEND folders ${PROJECT_SOURCE_DIR}/${arg_ALSO})
+  endif()
+  list(TRANSFORM folders APPEND /*.cc OUTPUT_VARIABLE patterns)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${patterns})
+  list(TRANSFORM folders APPEND /*.h OUTPUT_VARIABLE patterns)
+  file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${patterns})
   foreach(room IN LISTS arg_WITHOUT)
     file(GLOB_RECURSE left_out ${room}/*.cc ${room}/*.h)
     list(REMOVE_ITEM sources ${left_out} "")
@@ -152,8 +159,7 @@ if(builds_quoratectl OR QUORATE_TESTS)
   add_subdirectory(cli)
 endif()
 foreach(component IN LISTS components)
-  string(REGEX REPLACE "^service$" "net/service" folder ${component})
-  string(REGEX REPLACE "^realsim$" "sim/real" folder ${folder})
+  string(REGEX REPLACE "^realsim$" "sim/real" folder ${component})
   add_subdirectory(${folder})
 endforeach()
 if(QUORATE_PROGRAMS AND "sim" IN_LIST components)

@@ -10,7 +10,7 @@
 #include <thread>
 
 #include "bench/embedded_bench/tally.h"
-#include "net/clock.h"
+#include "net/loop/clock.h"
 #include "net/service/certificates.h"
 #include "quorate/host.h"
 

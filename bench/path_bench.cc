@@ -18,7 +18,7 @@
 
 #include "lockservice/client/client.h"
 #include "lockservice/server/server.h"
-#include "net/envelope_encoder.h"
+#include "net/peers/envelope_encoder.h"
 #include "paxos/codec/frame.h"
 #include "storage/memory_storage.h"
 

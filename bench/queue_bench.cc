@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "lockservice/objects/lock_table.h"
+#include "paxos/base/random.h"
 #include "paxos/check.h"
 #include "paxos/codec/archive.h"
-#include "paxos/random.h"
 
 namespace {
 

@@ -1,5 +1,5 @@
 // How a command of lockctl or quoratectl describes itself: its help, the words that it takes, and
-// what it does. line.h reads a command line for them; net/service/program/arguments.h says what the
+// what it does. line.h reads a command line for them; service/program/arguments.h says what the
 // words mean.
 #pragma once
 
@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "net/service/program/arguments.h"
-#include "net/service/program/program.h"
+#include "service/program/arguments.h"
+#include "service/program/program.h"
 
 namespace paxos::cli {
 

@@ -5,7 +5,7 @@
 #include <cstdio>
 
 #include "cli/text.h"
-#include "net/encodings.h"
+#include "net/wire/encodings.h"
 
 namespace paxos::cli {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "paxos/compare/comparison.h"
-#include "paxos/status_fields.h"
+#include "paxos/status/status_fields.h"
 #include "paxos/verdict.h"
 
 namespace paxos::cli {

@@ -2,7 +2,7 @@
 #include <cctype>
 
 #include "cli/description.h"
-#include "net/service/program/roff.h"
+#include "service/program/roff.h"
 
 namespace paxos::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <cstring>
 
-#include "net/service/program/program.h"
+#include "service/program/program.h"
 
 namespace paxos::cli {
 namespace {

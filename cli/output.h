@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cli/text.h"
-#include "net/service/program/exit_code.h"
+#include "service/program/exit_code.h"
 
 namespace paxos::cli {
 

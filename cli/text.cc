@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <cstdio>
 
-#include "net/encodings.h"
+#include "net/wire/encodings.h"
 
 namespace paxos::cli {
 namespace {

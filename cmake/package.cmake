@@ -73,12 +73,7 @@ quorate_install_headers(${contract} storage/post.h)
 
 set(doc_folder ${CMAKE_INSTALL_DATAROOTDIR}/doc)
 install(FILES LICENSE DESTINATION ${doc_folder}/libquorate-dev RENAME copyright COMPONENT devel)
-install(FILES
-  cmake/examples/CMakeLists.txt tests/embed/embed.cc tests/embed/sessions.cc tests/embed/members.cc
-  sim/examples/bank.cc
-  DESTINATION ${doc_folder}/libquorate-dev/examples COMPONENT devel)
-install(DIRECTORY net/service/examples/ storage/examples/
-  DESTINATION ${doc_folder}/libquorate-dev/examples COMPONENT devel)
+install(DIRECTORY examples/ DESTINATION ${doc_folder}/libquorate-dev/examples COMPONENT devel)
 include(cmake/manual.cmake)
 quorate_manual_files(manual)
 quorate_install_manual(${doc_folder}/libquorate-dev devel ${manual})

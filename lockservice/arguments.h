@@ -1,8 +1,8 @@
-// What the words of a command line mean: those of net/service/program/arguments.h, and those for
+// What the words of a command line mean: those of service/program/arguments.h, and those for
 // locks.
 #pragma once
 
-#include "net/service/program/arguments.h"
+#include "service/program/arguments.h"
 
 namespace lockservice {
 

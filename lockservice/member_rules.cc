@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "lockservice/cluster_file/cluster_file.h"
-#include "net/members/reach.h"
+#include "net/peers/reach.h"
 #include "paxos/members/read_replicas.h"
 
 namespace lockservice {

@@ -33,7 +33,7 @@
 #include "paxos/codec/archive.h"
 #include "paxos/members/change.h"
 #include "paxos/session/protocol.h"
-#include "paxos/status_fields.h"
+#include "paxos/status/status_fields.h"
 #include "paxos/types.h"
 #include "paxos/verdict.h"
 

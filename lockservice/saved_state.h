@@ -6,7 +6,7 @@
 #include <string>
 
 #include "lockservice/objects/lock_table.h"
-#include "paxos/snapshots/snapshot.h"
+#include "paxos/core/snapshot.h"
 #include "quorate/result.h"
 
 namespace lockservice {

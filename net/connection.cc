@@ -2,13 +2,13 @@
 
 #include <utility>
 
-#include "net/client_budget.h"
-#include "net/clock.h"
-#include "net/frame_input.h"
-#include "net/peers/hello.h"
+#include "net/loop/clock.h"
 #include "net/runtime.h"
+#include "net/streams/client_budget.h"
 #include "net/streams/socket_stream.h"
 #include "net/trunk/channel.h"
+#include "net/wire/frame_input.h"
+#include "net/wire/hello.h"
 
 namespace paxos::net {
 namespace {

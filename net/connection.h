@@ -15,8 +15,8 @@
 #include <optional>
 #include <string>
 
-#include "net/frame_batch.h"
 #include "net/tls/certified.h"
+#include "net/wire/frame_batch.h"
 #include "paxos/codec/frame.h"
 #include "paxos/time.h"
 #include "quorate/result.h"
@@ -142,7 +142,7 @@ class Connection {
   [[nodiscard]] SocketStream& socket() const;
   [[nodiscard]] detail::Channel* channel() const;
 
-  // Internal. Its buffers count as a client's (net/client_budget.h).
+  // Internal. Its buffers count as a client's (net/streams/client_budget.h).
   void CountAsClient();
 
   // Runs when the socket is closed, which may be at once, or after this object is gone.

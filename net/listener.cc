@@ -4,13 +4,13 @@
 #include <string>
 #include <utility>
 
-#include "net/client_budget.h"
-#include "net/peers/greeter.h"
-#include "net/shared_port.h"
+#include "net/streams/client_budget.h"
 #include "net/streams/listening_socket.h"
 #include "net/streams/socket_inbox.h"
 #include "net/streams/socket_stream.h"
 #include "net/tls/tls.h"
+#include "net/wire/greeter.h"
+#include "net/wire/shared_port.h"
 
 namespace paxos::net {
 namespace {

@@ -9,9 +9,9 @@
 #include <memory>
 #include <string>
 
-#include "net/address.h"
 #include "net/connection.h"
-#include "net/peers/greeting.h"
+#include "net/loop/address.h"
+#include "net/wire/greeting.h"
 #include "quorate/result.h"
 #include "quorate/transport.h"
 
@@ -65,7 +65,7 @@ struct ListenerParts {
   // If set, it has bound the address, passes on the connections for the cluster of our hello, and
   // must outlive the listener.
   SharedPort* shared_port = nullptr;
-  // The connections come out of the budget of the process (net/client_budget.h), and
+  // The connections come out of the budget of the process (net/streams/client_budget.h), and
   // OnGreetingFailed is told who is turned away.
   bool is_for_clients = false;
 };

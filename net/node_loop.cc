@@ -4,7 +4,7 @@
 #include <cstdio>
 #include <utility>
 
-#include "net/encodings.h"
+#include "net/wire/encodings.h"
 
 namespace paxos::net {
 namespace {

@@ -19,7 +19,7 @@
 #include <functional>
 #include <string>
 
-#include "net/members/requests.h"
+#include "net/peers/member_requests.h"
 #include "net/runtime.h"
 #include "net/tcp_transport.h"
 #include "paxos/node.h"

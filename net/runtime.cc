@@ -16,14 +16,14 @@
 #include <thread>
 #include <utility>
 
-#include "net/descriptors.h"
-#include "net/inbox.h"
-#include "net/reactor.h"
-#include "net/shared_reactor.h"
-#include "net/signals.h"
+#include "net/loop/descriptors.h"
+#include "net/loop/inbox.h"
+#include "net/loop/reactor.h"
+#include "net/loop/shared_reactor.h"
+#include "net/loop/signals.h"
+#include "net/loop/wake_timer.h"
 #include "net/slices.h"
 #include "net/turn_watch.h"
-#include "net/wake_timer.h"
 #include "paxos/check.h"
 
 namespace paxos::net {

@@ -10,8 +10,8 @@
 // Everything happens on the thread that runs the loop (but see RunErrand), and nothing here may be
 // called from another one, but Post and Stop. Callbacks must not run the loop themselves.
 //
-// A runtime has a reactor and an io_context of its own (reactor.h), and a thread calls Run. Or it
-// is *hosted* on the program's io_context, where each turn is one handler:
+// A runtime has a reactor and an io_context of its own (loop/reactor.h), and a thread calls Run. Or
+// it is *hosted* on the program's io_context, where each turn is one handler:
 //
 //   Runtime runtime(io);   ...build on it...   runtime.Start();   io.run();
 #pragma once
@@ -24,7 +24,7 @@
 #include <span>
 #include <vector>
 
-#include "net/clock.h"
+#include "net/loop/clock.h"
 #include "paxos/time.h"
 
 namespace boost::asio {
@@ -118,10 +118,10 @@ class Runtime {
   // Has the loop's own thread run `errand` before the next turn, when this turn's bytes have left.
   // It is for work that blocks for a very short time, as LevelDbStorage::LendThread has it. The
   // errand may touch only what another thread may. If it takes longer than `errand_patience`, a
-  // second thread runs the turns until it is over (deputy.h). So a program that calls this must not
-  // care which thread calls it back. Errands that wait when the loop stops are kept for its next
-  // run. What a turn throws on the second thread ends the turns, and comes out of Run after the
-  // errand. Not for a hosted runtime.
+  // second thread runs the turns until it is over (loop/deputy.h). So a program that calls this
+  // must not care which thread calls it back. Errands that wait when the loop stops are kept for
+  // its next run. What a turn throws on the second thread ends the turns, and comes out of Run
+  // after the errand. Not for a hosted runtime.
   void RunErrand(std::function<void()> errand);
   // As RunErrand. Once the loop's own thread has the turns again, it calls `then` and runs a turn.
   void RunErrandThen(std::function<void()> errand, std::function<void()> then);

@@ -19,18 +19,18 @@
 #include <set>
 #include <vector>
 
-#include "net/address.h"
 #include "net/listener.h"
+#include "net/loop/address.h"
 #include "net/peers/arrivals.h"
 #include "net/peers/dialer.h"
-#include "net/peers/hello.h"
 #include "net/peers/hello_checks.h"
 #include "net/peers/link.h"
 #include "net/peers/link_pings.h"
 #include "net/peers/outbox.h"
 #include "net/peers/refusals.h"
 #include "net/peers/roster.h"
-#include "paxos/liveness/pings.h"
+#include "net/wire/hello.h"
+#include "paxos/election/pings.h"
 #include "paxos/transport.h"
 
 namespace paxos::net {
@@ -217,7 +217,7 @@ class TcpTransport final : public Transport,
   // [U1] The listed peers without a link whose version was too old at their last hello, and why.
   [[nodiscard]] std::map<NodeId, Status> TooOldPeers() const;
 
-  // Internal. The peers without a link whose processes are starting (net/starting.h).
+  // Internal. The peers without a link whose processes are starting (net/streams/starting.h).
   [[nodiscard]] std::vector<NodeId> StartingPeers() const;
 
   // Internal. All founders have said that this node has never run before. So a cluster that was

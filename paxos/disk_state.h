@@ -16,7 +16,7 @@
 #include <string>
 #include <string_view>
 
-#include "paxos/frozen_state.h"
+#include "paxos/base/frozen_state.h"
 #include "paxos/state_source.h"
 #include "paxos/time.h"
 #include "quorate/result.h"

@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-#include "paxos/members/instance.h"
+#include "paxos/core/instance.h"
 #include "paxos/types.h"
 
 namespace paxos {

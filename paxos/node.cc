@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "paxos/check.h"
-#include "paxos/health.h"
+#include "paxos/status/health.h"
 
 namespace paxos {
 namespace {

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "paxos/codec/named.h"
+#include "paxos/base/named.h"
 #include "paxos/compare/comparison.h"
-#include "paxos/members/configuration.h"
+#include "paxos/core/configuration.h"
 #include "paxos/time.h"
 #include "paxos/types.h"
 #include "paxos/verdict.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "paxos/members/genesis.h"
+#include "paxos/core/genesis.h"
 
 namespace paxos {
 namespace {

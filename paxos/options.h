@@ -5,10 +5,10 @@
 #include <cstdint>
 #include <vector>
 
-#include "paxos/compare/program.h"
+#include "paxos/core/configuration.h"
+#include "paxos/core/program.h"
 #include "paxos/core/quorum.h"
 #include "paxos/levels.h"
-#include "paxos/members/configuration.h"
 #include "paxos/time.h"
 #include "paxos/types.h"
 #include "quorate/result.h"

@@ -9,8 +9,8 @@
 #include "paxos/core/log_position.h"
 #include "paxos/core/message.h"
 #include "paxos/core/record.h"
+#include "paxos/core/snapshot.h"
 #include "paxos/levels.h"
-#include "paxos/snapshots/snapshot.h"
 #include "paxos/types.h"
 
 namespace paxos {

@@ -10,10 +10,10 @@
 #include <string_view>
 #include <vector>
 
+#include "paxos/base/frozen_state.h"
+#include "paxos/base/session_id.h"
 #include "paxos/disk_state.h"
-#include "paxos/frozen_state.h"
 #include "paxos/levels.h"
-#include "paxos/session/id.h"
 #include "paxos/types.h"
 #include "quorate/result.h"
 

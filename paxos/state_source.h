@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "paxos/frozen_state.h"
+#include "paxos/base/frozen_state.h"
 #include "quorate/result.h"
 
 namespace paxos {

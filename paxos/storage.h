@@ -17,10 +17,10 @@
 #include <string>
 #include <vector>
 
+#include "paxos/base/frozen_state.h"
+#include "paxos/core/genesis.h"
 #include "paxos/core/record.h"
-#include "paxos/frozen_state.h"
-#include "paxos/members/genesis.h"
-#include "paxos/snapshots/snapshot.h"
+#include "paxos/core/snapshot.h"
 #include "quorate/result.h"
 
 namespace paxos {

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/base/strong_id.h"
 #include "paxos/codec/archive.h"
-#include "paxos/strong_id.h"
 #include "paxos/time.h"
 
 namespace paxos {

@@ -1,14 +1,14 @@
 // A server's health as one value. Logs, status, readiness, metrics and the tools for a directory
-// all show this value, and paxos/health.cc alone works it out. docs/operate/monitoring.md has the
-// steps for each state.
+// all show this value, and paxos/status/health.cc alone works it out. docs/operate/monitoring.md
+// has the steps for each state.
 #pragma once
 
 #include <cstdint>
 #include <set>
 #include <string>
 
-#include "paxos/codec/named.h"
-#include "paxos/reasons.h"
+#include "paxos/base/named.h"
+#include "paxos/core/reasons.h"
 
 namespace paxos {
 

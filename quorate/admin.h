@@ -18,7 +18,7 @@
 #include "net/service/certificates.h"
 #include "net/service/survey.h"
 #include "paxos/compare/comparison.h"
-#include "paxos/snapshots/snapshot.h"
+#include "paxos/core/snapshot.h"
 #include "paxos/verdict.h"
 #include "quorate/machine.h"
 #include "quorate/options.h"

@@ -26,7 +26,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "net/cancel.h"
+#include "net/loop/cancel.h"
 #include "quorate/result.h"
 
 namespace paxos::net {

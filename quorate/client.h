@@ -37,7 +37,7 @@
 #include <string>
 #include <utility>
 
-#include "net/cancel.h"
+#include "net/loop/cancel.h"
 #include "net/service/future.h"
 #include "net/service/local_answer.h"
 #include "paxos/session/events.h"

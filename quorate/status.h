@@ -12,7 +12,7 @@
 #include "paxos/compare/comparison.h"
 #include "paxos/members/change.h"
 #include "paxos/node_status.h"
-#include "paxos/status_fields.h"
+#include "paxos/status/status_fields.h"
 #include "paxos/verdict.h"
 
 namespace quorate {

@@ -1,6 +1,6 @@
 # The library knows only paxos. locks/ joins it to the lock service, and paxsim/ is the program. real/ is a library
 # of its own.
-quorate_library(sim WITHOUT locks paxsim real examples FRONT sim
+quorate_library(sim WITHOUT locks paxsim real FRONT sim
   LINK quorate::paxos Boost::serialization Boost::json)
 # quorate/sim.h declares both simulators.
 quorate_offer_headers(quorate_sim sim/real/real_servers.h)

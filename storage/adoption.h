@@ -15,7 +15,7 @@
 #include <optional>
 #include <string>
 
-#include "paxos/members/genesis.h"
+#include "paxos/core/genesis.h"
 #include "quorate/result.h"
 #include "storage/files/file_system.h"
 #include "storage/identity.h"

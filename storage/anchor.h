@@ -19,7 +19,7 @@
 #include <string>
 
 #include "paxos/codec/archive.h"
-#include "paxos/core/log_state.h"
+#include "paxos/log/log_state.h"
 #include "paxos/types.h"
 #include "quorate/result.h"
 #include "storage/files/file_system.h"

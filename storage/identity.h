@@ -27,7 +27,7 @@
 #include <string>
 #include <string_view>
 
-#include "paxos/members/genesis.h"
+#include "paxos/core/genesis.h"
 #include "paxos/types.h"
 #include "quorate/result.h"
 

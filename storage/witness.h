@@ -15,7 +15,7 @@
 #include <map>
 #include <string>
 
-#include "paxos/codec/named.h"
+#include "paxos/base/named.h"
 #include "paxos/time.h"
 #include "paxos/types.h"
 #include "quorate/result.h"

@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/threads.h"
+#include "paxos/base/threads.h"
 
 namespace paxos::storage {
 

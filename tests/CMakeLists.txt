@@ -143,7 +143,7 @@ if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
 endif()
 
 # A foreign store under the contract suite, without the library storage.
-file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/storage/examples/file_store/*.cc)
+file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/examples/file_store/*.cc)
 quorate_test(file_store_test LABEL unit SOURCES ${sources} LINK quorate::paxos)
 
 # The rig's checkers are parts of programs, so their tests compile them.
@@ -416,7 +416,7 @@ add_test(NAME SqlGuardTest.S05_RefusesStaleTokens COMMAND ${CMAKE_CURRENT_SOURCE
 set_tests_properties(SqlGuardTest.S05_RefusesStaleTokens PROPERTIES LABELS install)
 
 # The example store and the guide's tour: here in the tree, and further down as users get the library.
-set(examples ${PROJECT_SOURCE_DIR}/net/service/examples)
+set(examples ${PROJECT_SOURCE_DIR}/examples)
 add_executable(store ${examples}/store/main.cc)
 add_executable(tour ${examples}/tour.cc)
 target_link_libraries(store PRIVATE quorate::service)
@@ -461,25 +461,25 @@ if(QUORATE_PROGRAMS)
 endif()
 
 # A node without sessions, in the tree and, as a project of its own, against an installation.
-add_executable(embed embed/embed.cc)
+add_executable(embed ${PROJECT_SOURCE_DIR}/examples/embed.cc)
 target_link_libraries(embed PRIVATE quorate::paxos quorate::storage quorate::net)
 add_test(NAME EmbedTest.InTheTree COMMAND embed)
 set_tests_properties(EmbedTest.InTheTree PROPERTIES LABELS unit)
 
 # The same with sessions, and a client that reaches them over TCP.
-add_executable(sessions embed/sessions.cc)
+add_executable(sessions ${PROJECT_SOURCE_DIR}/examples/sessions.cc)
 target_link_libraries(sessions PRIVATE quorate::paxos quorate::storage quorate::net)
 add_test(NAME SessionsTest.EachCallOverTcpAddsOne COMMAND sessions)
 set_tests_properties(SessionsTest.EachCallOverTcpAddsOne PROPERTIES LABELS unit)
 
 # The same counter, whose members change.
-add_executable(members embed/members.cc)
+add_executable(members ${PROJECT_SOURCE_DIR}/examples/members.cc)
 target_link_libraries(members PRIVATE quorate::paxos quorate::storage quorate::net)
 add_test(NAME EmbedTest.AllMembersAreReplacedAndTheLeadIsHandedOver COMMAND members)
 set_tests_properties(EmbedTest.AllMembersAreReplacedAndTheLeadIsHandedOver PROPERTIES LABELS unit)
 
 # The simulator with a state machine of one's own: sound, and with its planted bug.
-add_executable(bank ${PROJECT_SOURCE_DIR}/sim/examples/bank.cc)
+add_executable(bank ${PROJECT_SOURCE_DIR}/examples/bank.cc)
 target_link_libraries(bank PRIVATE quorate::sim quorate::paxos)
 quorate_link_first(bank quorate_paxos quorate_sim)
 add_dependencies(quorate_tests embed sessions members bank)
@@ -491,7 +491,7 @@ set_tests_properties(BankTest.ThePlantedBugIsFound PROPERTIES
 
 # The example's store in the simulator, and the same with a planted bug. The tests of sim/machine/
 # link only what a user has.
-set(store_example ${PROJECT_SOURCE_DIR}/net/service/examples/store)
+set(store_example ${PROJECT_SOURCE_DIR}/examples/store)
 add_executable(store_sim ${store_example}/simulate.cc)
 add_executable(faulty_store_sim sim/machine/faulty_store_sim.cc)
 add_executable(disk_sim sim/machine/disk_sim.cc)

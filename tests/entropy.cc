@@ -44,10 +44,10 @@ const layering::Files& SimulatedFiles() {
   static const layering::Files files =
       layering::PureLockService()
           .And({"paxos/.*", "sim/.*"})
-          .Except({"paxos/large_string\\.cc", "paxos/(threads|wakeups|forks)\\.h",
+          .Except({"paxos/base/large_string\\.cc", "paxos/base/(threads|wakeups|forks)\\.h",
                    "paxos/typed/call_archive\\..*", "paxos/typed/state_archive\\..*",
                    "paxos/typed/shapes/call_shapes\\.h", "paxos/typed/standard_types\\.h",
-                   "paxos/typed/state/.*", "paxos/stack\\..*", "sim/paxsim/.*", "sim/real/.*",
+                   "paxos/typed/state/.*", "paxos/base/stack\\..*", "sim/paxsim/.*", "sim/real/.*",
                    "sim/tools/.*", "sim/machine/folders\\..*"});
   return files;
 }

@@ -79,7 +79,7 @@ TEST(EntropyLintTest, TheTreeHasNoLeak) {
       ++files;
       std::ifstream in(entry.path(), std::ios::binary);
       const std::string text{std::istreambuf_iterator<char>(in), {}};
-      EXPECT_EQ(text.find("\"paxos/threads.h\""), std::string::npos) << path;
+      EXPECT_EQ(text.find("\"paxos/base/threads.h\""), std::string::npos) << path;
       for (const std::string& leak : Leaks(text)) ADD_FAILURE() << path << ": " << leak;
     }
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <optional>
 #include <regex>
 
 namespace layering {
@@ -17,18 +18,56 @@ struct Part {
   std::regex includes;
 };
 
-// A header of quorate/ stands under the rules of the folder whose library it belongs to.
+// The libraries, and the folders of each, from the bottom up. A file includes only from its own
+// folder and from lower ones. storage/ is one folder.
+const Strings kOrder = {
+    "paxos/base/",      "paxos/codec/",    "paxos/core/",      "paxos/log/",
+    "paxos/election/",  "paxos/upgrade/",  "paxos/view/",      "paxos/members/",
+    "paxos/compare/",   "paxos/reads/",    "paxos/snapshots/", "paxos/catch_up/",
+    "paxos/recovery/",  "paxos/status/",   "paxos/replica/",   "paxos/apply/",
+    "paxos/session/",   "paxos/typed/",    "paxos/dispatch/",  "storage/",
+    "net/loop/",        "net/tls/",        "net/streams/",     "net/trunk/",
+    "net/wire/",        "net/peers/",      "net/clients/",     "net/http/",
+    "service/program/", "service/common/", "service/files/",   "service/monitor/",
+    "service/client/",  "service/group/",  "service/tools/",   "service/host/",
+    "service/fleet/",
+};
+
+// The API, and the headers whose paths the manual shows, stand under the rules of these folders.
+// Those that get only a library declare what several of its folders implement or use.
 std::string AtHome(std::string_view path) {
-  static const std::vector<std::pair<std::regex, std::string>> homes = {
-      {std::regex("^(\"?)quorate/(?=(result|machine|status|version)[.])"), "$1paxos/"},
-      {std::regex("^(\"?)quorate/(?=disk[.])"), "$1storage/"},
-      {std::regex("^(\"?)quorate/(?=(asio|transport)[.])"), "$1net/"},
-      {std::regex("^(\"?)quorate/(?=sim[.])"), "$1sim/real/"},
-      {std::regex("^(\"?)quorate/"), "$1net/service/"}};
-  std::string home(path);
-  if (path.find("quorate/") > 1) return home;
-  for (const auto& [front, folder] : homes) home = std::regex_replace(home, front, folder);
-  return home;
+  static const auto homes = [] {
+    const std::vector<std::pair<std::string, std::string>> named = {
+        {"paxos/time", "paxos/base/"},
+        {"paxos/types", "paxos/codec/"},
+        {"paxos/(levels|options|output|storage|transport|state_machine|disk_state|state_source)",
+         "paxos/core/"},
+        {"paxos/(node_status|verdict)|quorate/status", "paxos/status/"},
+        {"paxos/node", "paxos/apply/"},
+        {"quorate/machine", "paxos/session/"},
+        {"net/(runtime|slices|turn_watch)|quorate/(asio|transport)", "net/loop/"},
+        {"net/(connection|listener)", "net/wire/"},
+        {"net/(tcp_transport|node_loop)", "net/peers/"},
+        {"net/service/(log|future|local_answer)|quorate/options", "service/common/"},
+        {"net/service/certificates", "service/files/"},
+        {"net/service/survey", "service/monitor/"},
+        {"quorate/(client|typed)", "service/client/"},
+        {"net/service/shell", "service/group/"},
+        {"quorate/disk", "storage/"},
+        {"quorate/sim", "sim/real/"},
+        {"quorate/(result|version)", "paxos/"},
+        {"quorate/(service|admin|host)", "service/"}};
+    std::vector<std::pair<std::regex, std::string>> compiled;
+    compiled.reserve(named.size());
+    for (const auto& [stems, folder] : named)
+      compiled.emplace_back(std::regex("(" + stems + ")[.](h|cc)"), folder);
+    return compiled;
+  }();
+  if (path.starts_with('"')) return '"' + AtHome(path.substr(1, path.size() - 2)) + '"';
+  for (const auto& [stems, folder] : homes)
+    if (std::regex_match(path.begin(), path.end(), stems))
+      return folder + std::string(path.substr(path.rfind('/') + 1));
+  return std::string(path);
 }
 
 // A standard header has neither a folder nor a suffix. Intrinsics are instructions, not I/O: the
@@ -39,31 +78,35 @@ const std::string kPosix = "<([a-z_0-9]+|sys/[a-z_0-9]+|arpa/inet|netinet/[a-z_0
 
 const std::vector<Part>& Parts() {
   static const std::vector<Part> parts = {
-      {"paxos/threads", Files({"paxos/(threads|wakeups|forks)\\.h"}),
-       std::regex("\"paxos/(threads|forks)\\.h\"|" + kPosix + "|" + kStd)},
-      {"paxos/large_string", Files({"paxos/large_string\\.cc"}),
+      {"paxos/threads", Files({"paxos/base/(threads|wakeups|forks)\\.h"}),
+       std::regex("\"paxos/base/(threads|forks)\\.h\"|" + kPosix + "|" + kStd)},
+      {"paxos/large_string", Files({"paxos/base/large_string\\.cc"}),
        std::regex("\"paxos/.*|<(sys/mman|malloc)\\.h>|" + kStd)},
-      {"paxos/stack", Files({"paxos/stack\\.cc"}), std::regex("\"paxos/.*|<pthread\\.h>|" + kStd)},
+      {"paxos/stack", Files({"paxos/base/stack\\.cc"}),
+       std::regex("\"paxos/.*|<pthread\\.h>|" + kStd)},
       {"paxos/typed", Files({"paxos/typed/.*"}),
        std::regex("\"paxos/.*|<boost/(serialization|archive|core)/.*|" + kStd)},
       {"paxos", Files({"paxos/.*"}), std::regex("\"paxos/.*|" + kIntrinsics + "|" + kStd)},
       {"the contract suite", Files({"storage/contract/.*"}),
        std::regex("\"(paxos/.*|storage/contract/.*|storage/post\\.h\")|<gtest/.*|" + kPosix + "|" +
                   kStd)},
-      {"the example store", Files({"storage/examples/.*"}),
-       std::regex("\"(paxos/.*|storage/contract/.*|[a-z_]+\\.h\")|" + kPosix + "|" + kStd)},
       {"storage", Files({"storage/.*"}),
        std::regex("\"(paxos/|storage/(?!contract/)).*|<(leveldb|fmt)/.*|" + kPosix + "|" + kStd)},
       {"net/tls", Files({"net/tls/.*"}),
        std::regex("\"(paxos|net)/.*|<openssl/.*|" + kPosix + "|" + kStd)},
-      {"the examples of a service", Files({"net/service/examples/.*"}),
+      {"the example store", Files({"examples/file_store/.*"}),
+       std::regex("\"(paxos/.*|storage/contract/.*|[a-z_]+\\.h\")|" + kPosix + "|" + kStd)},
+      {"the examples of the parts", Files({"examples/(embed|members|sessions|bank)\\.cc"}),
+       std::regex("\"(paxos|storage|net|sim)/.*|<(boost|fmt)/.*|" + kPosix + "|" + kStd)},
+      {"the examples of a service", Files({"examples/.*"}),
        std::regex("\"quorate/.*|\"[a-z_]+\\.h\"|<boost/asio/.*|" + kPosix + "|" + kStd)},
-      {"net/service", Files({"net/service/.*"}),
-       std::regex("\"(paxos|storage|net)/.*|<boost/asio/.*|" + kPosix + "|" + kStd)},
+      {"service", Files({"service/.*"}),
+       std::regex("\"(paxos|storage|net|service)/.*|<boost/asio/.*|" + kPosix + "|" + kStd)},
       {"net", Files({"net/.*"}),
        std::regex("\"(paxos|net(?!/service))/.*|<(boost|fmt)/.*|" + kPosix + "|" + kStd)},
       {"cli", Files({"cli/.*"}),
-       std::regex("\"(paxos|net|cli)/.*|<boost/(json|algorithm)/.*|" + kPosix + "|" + kStd)},
+       std::regex("\"(paxos|net|service|cli)/.*|<boost/(json|algorithm)/.*|" + kPosix + "|" +
+                  kStd)},
       {"the pure part of lockservice", PureLockService(),
        std::regex("\"(paxos|lockservice)/.*|<fmt/.*|" + kStd)},
       {"the scripts of the Redis door",
@@ -75,20 +118,21 @@ const std::vector<Part>& Parts() {
               "lockservice/doors/etcd/proto_form\\.h"}),
        std::regex("\"(paxos|net|lockservice)/.*|<(nghttp2|protozero)/.*|" + kStd)},
       {"lockservice", Files({"lockservice/.*"}),
-       std::regex("\"(paxos|storage|net|cli|lockservice)/.*|<(boost|fmt|spdlog|CLI|openssl)/.*|" +
-                  kPosix + "|" + kStd)},
+       std::regex(
+           "\"(paxos|storage|net|service|cli|lockservice)/.*|<(boost|fmt|spdlog|CLI|openssl)/.*|" +
+           kPosix + "|" + kStd)},
       {"the program realsim", Files({"sim/real/realsim/.*"}),
        std::regex("\"(paxos|storage|sim|lockservice)/.*|" + kPosix + "|" + kStd)},
       {"the simulated operating system", Files({"sim/real/os/.*"}),
        std::regex("\"(paxos|sim/(real/os|world|machine))/.*|<(fmt|linux|openssl)/.*|" + kPosix +
                   "|" + kStd)},
       {"the library realsim", Files({"sim/real/.*"}),
-       std::regex("\"(paxos|net/service|sim)/.*|<fmt/.*|" + kPosix + "|" + kStd)},
+       std::regex("\"(paxos|service|sim)/.*|<fmt/.*|" + kPosix + "|" + kStd)},
       {"the doors in paxsim", Files({"sim/locks/doors/.*"}),
        std::regex("\"(paxos|sim|lockservice)/.*|<(boost/json|fmt|nghttp2)/.*|" + kStd)},
       {"the program paxsim", Files({"sim/locks/.*", "sim/paxsim/.*"}),
        std::regex("\"(paxos|sim|lockservice)/.*|"
-                  "\"net/(peers/hello|service/program/exit_code)\\.h\"|"
+                  "\"(net/wire/hello|service/program/exit_code)\\.h\"|"
                   "<(boost/(serialization|archive|mpl|json)|fmt|CLI)/.*|" +
                   kPosix + "|" + kStd)},
       {"the commands of the simulator", Files({"sim/tools/.*", "sim/history/.*"}),
@@ -102,7 +146,7 @@ const std::vector<Part>& Parts() {
 // Headers of the standard library that bring threads or I/O into the core.
 const std::regex kImpureHeader(
     "<(thread|mutex|shared_mutex|condition_variable|future|semaphore|latch|barrier|stop_token|"
-    "iostream|fstream|filesystem)>|\"paxos/(threads|wakeups|forks)\\.h\"");
+    "iostream|fstream|filesystem)>|\"paxos/base/(threads|wakeups|forks)\\.h\"");
 
 // They pull in half of Boost; the specific headers do not.
 const std::regex kUmbrellaHeader("<boost/(asio|beast)\\.hpp>");
@@ -119,14 +163,14 @@ struct Ban {
 // A word that ends in '_' or '(' is a beginning: "unordered_" bans every unordered container.
 const std::vector<Ban>& Bans() {
   static const std::vector<Ban> bans = {
-      {Files({"paxos/.*", "sim/.*"})
-           .Except({"paxos/(threads|wakeups|forks)\\.h", "paxos/typed/standard_types\\.h",
+      {Files({"paxos/.*", "sim/.*", "examples/bank\\.cc"})
+           .Except({"paxos/base/(threads|wakeups|forks)\\.h", "paxos/typed/standard_types\\.h",
                     "paxos/typed/state/containers\\.h", "sim/locks/.*", "sim/paxsim/.*",
                     "sim/real/.*"}),
        {"system_clock", "rand(", "srand(", "random_device", "sleep_for", "sleep_until",
         "unordered_", "mutex", "shared_mutex", "thread", "jthread"}},
       // Threads begin in StartThread, which names them.
-      {Files({"net/.*", "storage/.*", "lockservice/.*"}).Except({"net/service/examples/.*"}),
+      {Files({"net/.*", "service/.*", "storage/.*", "lockservice/.*"}),
        {"std::thread(", "std::jthread(", "std::async(", "pthread_create("}},
       {Files({"paxos/.*"}), {"steady_clock", "clock_gettime", "getenv("}},
       {PureLockService().And({"sim/locks/.*"}),
@@ -170,27 +214,27 @@ bool Matches(std::string_view text, const std::regex& pattern) {
   return std::regex_match(text.begin(), text.end(), pattern);
 }
 
-// Within paxos/: core/, the parts, replica/, apply/. docs/internals/decisions.md explains the
-// exceptions.
-const Files kCore({"paxos/core/.*"});
-const Files kProtocolParts({"paxos/liveness/.*", "paxos/members/.*", "paxos/reads/.*",
-                            "paxos/snapshots/.*", "paxos/compare/.*", "paxos/upgrade/.*"});
-const Files kReplica({"paxos/replica/.*"});
-const Files kApply({"paxos/apply/.*"});
+// Its place in kOrder, if it has one.
+std::optional<std::ptrdiff_t> RankOf(std::string_view home) {
+  const auto folder =
+      std::ranges::find_if(kOrder, [&](const std::string& each) { return home.starts_with(each); });
+  return folder == kOrder.end() ? std::nullopt : std::optional(folder - kOrder.begin());
+}
 
-bool PointsUpward(std::string_view path, std::string_view name) {
-  const std::string_view included = name.substr(1, name.size() - 2);
-  static const std::regex kValueOfAPart(
-      ".*/(configurations?|plan|snapshot|log_check|own_disk|own_machine|orphans|gathering|election|"
-      "upgrade)[.]h\"");
-  const bool is_of_core = kCore.Has(path);
-  const bool is_low = is_of_core || kProtocolParts.Has(path);
-  if (kApply.Has(included)) return is_low || kReplica.Has(path);
-  if (kReplica.Has(included)) return is_low;
-  return is_of_core && kProtocolParts.Has(included) && !Matches(name, kValueOfAPart);
+bool PointsUpward(std::string_view home, std::string_view name) {
+  const auto own = RankOf(home);
+  return own && RankOf(AtHome(name).substr(1)) > own;
+}
+
+// Any folder may use paxos/check.h, which itself prints the values of any.
+void CheckPlace(std::string_view path, Strings& out) {
+  static const std::regex ordered("(paxos|net|service)/.*[.](h|cc)");
+  if (Matches(path, ordered) && !path.starts_with("paxos/check.") && !RankOf(AtHome(path)))
+    out.emplace_back("put it into one of the folders that tests/layering.cc has in their order");
 }
 
 void CheckIncludes(std::string_view path, const Strings& includes, Strings& out) {
+  CheckPlace(path, out);
   const std::string home = AtHome(path);
   const auto part = std::ranges::find_if(
       Parts(), [&home](const Part& candidate) { return candidate.files.Has(home); });
@@ -199,11 +243,11 @@ void CheckIncludes(std::string_view path, const Strings& includes, Strings& out)
         !Matches(AtHome(name), part->includes)) {
       out.push_back(part->name + " may not include " + name);
     }
-    if (home.starts_with("paxos/") && path != "paxos/threads.h" && path != "paxos/wakeups.h" &&
-        Matches(name, kImpureHeader)) {
+    if (home.starts_with("paxos/") && path != "paxos/base/threads.h" &&
+        path != "paxos/base/wakeups.h" && Matches(name, kImpureHeader)) {
       out.push_back("the core is pure and may not include " + name);
     }
-    if (PointsUpward(path, name)) out.push_back("a lower folder of paxos/ may not include " + name);
+    if (PointsUpward(home, name)) out.push_back("a lower folder may not include " + name);
     if (Matches(name, kUmbrellaHeader)) {
       out.push_back("include the specific headers instead of " + name);
     }
@@ -247,7 +291,8 @@ void CheckLevels(std::string_view path, const std::string& code, Strings& out) {
 
 // Whoever embeds the library has no lockd. Literals that follow each other are read as one.
 void CheckMessages(std::string_view path, const std::string& code, Strings& out) {
-  if (!path.starts_with("paxos/") && !path.starts_with("net/") && !path.starts_with("storage/"))
+  if (!path.starts_with("paxos/") && !path.starts_with("net/") && !path.starts_with("storage/") &&
+      !path.starts_with("service/"))
     return;
   static const std::regex seam("\"\\s*\"");
   const std::string joined = std::regex_replace(code, seam, "");
@@ -367,7 +412,7 @@ const Files& PureLockService() {
 }
 
 Strings UnmatchedPatterns(const Strings& paths) {
-  std::vector<const Files*> all = {&kCore, &kProtocolParts, &kReplica, &kApply, &kUnderNamedRules};
+  std::vector<const Files*> all = {&kUnderNamedRules};
   for (const Part& part : Parts()) all.push_back(&part.files);
   for (const Ban& ban : Bans()) all.push_back(&ban.files);
   Strings unmatched;

@@ -43,8 +43,9 @@ std::vector<std::string> UnmatchedPatterns(const std::vector<std::string>& paths
 std::string WithoutComments(std::string_view text);
 
 // What is wrong with one source file, a sentence each, empty when it keeps the rules:
-//  - includes point inward only: lockservice -> {net, storage} -> paxos -> std, and the simulator's
-//    library knows paxos alone;
+//  - includes point inward only: lockservice -> service -> {net, storage} -> paxos -> std, and the
+//    simulator's library knows paxos alone;
+//  - the folders of each library have an order, and none includes from a higher one;
 //  - a file includes the header of its name before all others;
 //  - third-party headers stay in the folder that owns them;
 //  - words that would break determinism or purity (a clock, chance, a thread) stay out of the core

@@ -32,7 +32,8 @@ TEST(WithoutCommentsTest, DoesNotTakeADigitSeparatorForAQuote) {
 TEST(LayeringTest, IncludesPointInward) {
   EXPECT_TRUE(Passes("paxos/node.h", "#include \"paxos/replica/replica.h\"\n#include <vector>\n"));
   EXPECT_TRUE(Passes("storage/log/keys.h", "#include \"paxos/types.h\"\n#include <leveldb/env.h>"));
-  EXPECT_TRUE(Passes("net/wire.cc", "#include <boost/asio/ip/tcp.hpp>\n#include <sys/timerfd.h>"));
+  EXPECT_TRUE(
+      Passes("net/wire/a.cc", "#include <boost/asio/ip/tcp.hpp>\n#include <sys/timerfd.h>"));
   EXPECT_TRUE(Passes("lockservice/server/server_io.h", "#include \"net/tcp_transport.h\""));
   EXPECT_TRUE(Passes("sim/world/disk.h", "#include <boost/serialization/access.hpp>"));
 }
@@ -40,8 +41,8 @@ TEST(LayeringTest, IncludesPointInward) {
 TEST(LayeringTest, RefusesIncludesThatPointOutward) {
   EXPECT_FALSE(Passes("paxos/node.h", "#include \"storage/log/keys.h\""));
   EXPECT_FALSE(Passes("storage/log/keys.h", "#include \"net/wire.h\""));
-  EXPECT_FALSE(Passes("net/wire.h", "#include \"storage/log/keys.h\""));
-  EXPECT_FALSE(Passes("net/wire.h", "#include \"lockservice/server/server.h\""));
+  EXPECT_FALSE(Passes("net/wire/a.h", "#include \"storage/log/keys.h\""));
+  EXPECT_FALSE(Passes("net/wire/a.h", "#include \"lockservice/server/server.h\""));
   EXPECT_FALSE(Passes("lockservice/objects/lock_table.h", "#include \"net/wire.h\""));
   EXPECT_FALSE(Passes("lockservice/server/server.cc", "#include \"net/wire.h\""));
   EXPECT_FALSE(Passes("lockservice/lockd/lockd.cc", "#include \"sim/world/cluster.h\""));
@@ -69,9 +70,14 @@ TEST(LayeringTest, NamesEachPatternAndExceptionThatMatchesNothing) {
             (std::vector<std::string>{"moved/.*", "a/gone"}));
 }
 
-TEST(LayeringTest, KeepsTheFoldersOfPaxosInTheirOrder) {
-  EXPECT_TRUE(Passes("paxos/core/message.h", "#include \"paxos/snapshots/snapshot.h\""));
-  EXPECT_FALSE(Passes("paxos/core/learner.h", "#include \"paxos/liveness/fetcher.h\""));
+TEST(LayeringTest, KeepsTheFoldersOfEachLibraryInTheirOrder) {
+  EXPECT_TRUE(Passes("service/host/a.h", "#include \"service/group/group.h\""));
+  EXPECT_FALSE(Passes("service/group/a.h", "#include \"service/host/groups.h\""));
+  EXPECT_FALSE(Passes("service/client/a.h", "#include \"net/service/shell.h\""));
+  EXPECT_FALSE(Passes("net/loop/a.h", "#include \"net/connection.h\""));
+  EXPECT_FALSE(Passes("net/homeless.h", ""));
+  EXPECT_TRUE(Passes("paxos/core/message.h", "#include \"paxos/core/snapshot.h\""));
+  EXPECT_FALSE(Passes("paxos/core/learner.h", "#include \"paxos/catch_up/fetcher.h\""));
   EXPECT_FALSE(Passes("paxos/reads/read_index.h", "#include \"paxos/replica/replica.h\""));
   EXPECT_FALSE(Passes("paxos/replica/replica.h", "#include \"paxos/apply/backlog.h\""));
 }
@@ -87,7 +93,7 @@ TEST(LayeringTest, IgnoresAnIncludeInAComment) {
 TEST(LayeringTest, KeepsThirdPartiesInTheirFolders) {
   EXPECT_FALSE(Passes("paxos/codec/archive.h", "#include <boost/crc.hpp>"));
   EXPECT_FALSE(Passes("storage/log/keys.h", "#include <boost/crc.hpp>"));
-  EXPECT_FALSE(Passes("net/wire.h", "#include <leveldb/slice.h>"));
+  EXPECT_FALSE(Passes("net/wire/a.h", "#include <leveldb/slice.h>"));
   EXPECT_FALSE(Passes("lockservice/lockd/lockd.cc", "#include <leveldb/db.h>"));
   EXPECT_FALSE(Passes("sim/world/network.h", "#include <boost/asio/ip/tcp.hpp>"));
 }
@@ -95,7 +101,8 @@ TEST(LayeringTest, KeepsThirdPartiesInTheirFolders) {
 TEST(LayeringTest, WantsTheHeaderOfAFilesNameFirst) {
   EXPECT_TRUE(Passes("paxos/node.cc", "#include \"paxos/node.h\"\n#include <vector>\n"));
   EXPECT_FALSE(Passes("paxos/node.cc", "#include <vector>\n#include \"paxos/node.h\"\n"));
-  EXPECT_TRUE(Passes("paxos/health.cc", "#include <vector>\n#include \"paxos/replica/replica.h\""));
+  EXPECT_TRUE(
+      Passes("paxos/status/health.cc", "#include <vector>\n#include \"paxos/replica/replica.h\""));
 }
 
 TEST(LayeringTest, KeepsFmtOutOfTheCore) {
@@ -112,9 +119,9 @@ TEST(LayeringTest, JoinsSimulatorAndLockServiceInTheProgramOnly) {
   EXPECT_FALSE(Passes("sim/tools/run.cc", "#include \"lockservice/protocol.h\""));
   EXPECT_TRUE(Passes("sim/locks/world.h", "#include \"lockservice/server/server.h\""));
   EXPECT_FALSE(Passes("sim/world/cluster.h", "#include \"lockservice/server/server.h\""));
-  EXPECT_TRUE(Passes("sim/locks/greeting.cc", "#include \"net/peers/hello.h\""));
+  EXPECT_TRUE(Passes("sim/locks/greeting.cc", "#include \"net/wire/hello.h\""));
   EXPECT_FALSE(Passes("sim/locks/greeting.cc", "#include \"net/runtime.h\""));
-  EXPECT_FALSE(Passes("sim/world/cluster.cc", "#include \"net/peers/hello.h\""));
+  EXPECT_FALSE(Passes("sim/world/cluster.cc", "#include \"net/wire/hello.h\""));
 }
 
 TEST(LayeringTest, KeepsThreadsAndFilesOutOfTheCore) {
@@ -125,8 +132,8 @@ TEST(LayeringTest, KeepsThreadsAndFilesOutOfTheCore) {
 }
 
 TEST(LayeringTest, WantsEachThreadNamed) {
-  EXPECT_FALSE(Passes("net/lookup.cc", "std::thread(run).detach();"));
-  EXPECT_FALSE(Passes("paxos/node.h", "#include \"paxos/threads.h\""));
+  EXPECT_FALSE(Passes("net/loop/lookup.cc", "std::thread(run).detach();"));
+  EXPECT_FALSE(Passes("paxos/node.h", "#include \"paxos/base/threads.h\""));
 }
 
 TEST(LayeringTest, RefusesBannedWordsInCode) {
@@ -176,7 +183,7 @@ TEST(LayeringTest, RefusesWorkLeftForLaterEvenInComments) {
   EXPECT_FALSE(Passes("dev",
                       "# FIX"
                       "ME\n"));
-  EXPECT_TRUE(Passes("net/wire.cc", "int METHODO = 1;\n"));
+  EXPECT_TRUE(Passes("net/wire/a.cc", "int METHODO = 1;\n"));
 }
 
 TEST(LayeringTest, RefusesUmbrellaHeadersEverywhere) {
@@ -186,7 +193,7 @@ TEST(LayeringTest, RefusesUmbrellaHeadersEverywhere) {
 
 TEST(LayeringTest, RefusesHeadersNamedLikeSystemOnes) {
   EXPECT_FALSE(Passes("net/if.h", "#pragma once\n"));
-  EXPECT_TRUE(Passes("net/wire.h", "#pragma once\n"));
+  EXPECT_TRUE(Passes("net/wire/a.h", "#pragma once\n"));
 }
 
 bool IsText(const fs::path& path) {
@@ -222,8 +229,8 @@ void ExpectOwnHeaderIncluded(const fs::path& root, const fs::path& file) {
 TEST(LayeringTest, EveryFileOfTheTreeKeepsTheRules) {
   const fs::path root = QUORATE_SOURCE_DIR;
   std::vector<std::string> paths;
-  for (const char* folder : {"quorate", "paxos", "storage", "net", "cli", "lockservice", "sim",
-                             "tests", "bench", ".ci"}) {
+  for (const char* folder : {"quorate", "paxos", "storage", "net", "service", "cli", "lockservice",
+                             "sim", "examples", "tests", "bench", ".ci"}) {
     for (const auto& entry : fs::recursive_directory_iterator(root / folder)) {
       if (!entry.is_regular_file() || !IsText(entry.path())) continue;
       CountViolations(root, entry.path());

@@ -27,8 +27,8 @@ std::string Unindented(const std::string& text) {
 std::vector<std::string> PagesOfTheManual() {
   const std::filesystem::path root = QUORATE_SOURCE_DIR;
   std::vector<std::string> pages{"README.md", "CONTRIBUTING.md", "SECURITY.md"};
-  for (const char* folder :
-       {"bench", "cli", "deploy", "docs", "lockservice", "net", "paxos", "sim", "storage", "tests"})
+  for (const char* folder : {"bench", "cli", "deploy", "docs", "lockservice", "net", "paxos",
+                             "service", "sim", "storage", "tests"})
     for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder))
       if (entry.path().extension() == ".md")
         pages.push_back(entry.path().lexically_relative(root).string());
@@ -85,7 +85,7 @@ TEST(ReadmeTest, PagesForEmbeddersShowOnlyCodeThatIsCompiled) {
 TEST(ReadmeTest, EachRuleIsCheckedWhereverItRuns) {
   const std::filesystem::path root = QUORATE_SOURCE_DIR;
   std::string code;
-  for (const char* folder : {"quorate", "paxos", "storage", "net"})
+  for (const char* folder : {"quorate", "paxos", "storage", "net", "service"})
     for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder))
       if (entry.is_regular_file() && entry.path().extension() != ".md")
         code += ReadDocument(std::filesystem::relative(entry, root).string());

@@ -1,5 +1,5 @@
 // No decision of the product depends on the words of a message. Reasons are numbers
-// (paxos/reasons.h).
+// (paxos/core/reasons.h).
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -31,9 +31,9 @@ const std::map<std::string, int> kReaders{
     {"lockservice/lockd/help/own_words.h", 1},
     {"lockservice/member_rules.cc", 1},
     {"net/peers/dial.cc", 1},
-    {"net/server_walk.h", 1},
-    {"net/service/client/call_errors.cc", 1},
-    {"net/service/fleet/host_link.cc", 1},
+    {"net/clients/server_walk.h", 1},
+    {"service/client/call_errors.cc", 1},
+    {"service/host/host_link.cc", 1},
 };
 
 // A search in a message or for a phrase, or a comparison with a fixed message.
@@ -65,7 +65,8 @@ TEST(WordingTest, FindsEachKindOfReading) {
 TEST(WordingTest, OnlyTheListedFilesReadMessages) {
   const fs::path root = QUORATE_SOURCE_DIR;
   std::map<std::string, int> readers;
-  for (const char* folder : {"quorate", "paxos", "storage", "net", "cli", "lockservice"}) {
+  for (const char* folder :
+       {"quorate", "paxos", "storage", "net", "service", "cli", "lockservice"}) {
     for (const auto& entry : fs::recursive_directory_iterator(root / folder)) {
       const std::string path = fs::relative(entry.path(), root).generic_string();
       if (!path.ends_with(".h") && !path.ends_with(".cc")) continue;

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <utility>
 
+#include "paxos/base/random.h"
 #include "paxos/codec/archive.h"
-#include "paxos/random.h"
 #include "paxos/session/disk_machine.h"
 #include "storage/sqlite_state.h"
 

@@ -9,7 +9,7 @@
 
 #include "bench/embedded_bench/member.h"
 #include "bench/embedded_bench/tally.h"
-#include "net/clock.h"
+#include "net/loop/clock.h"
 #include "tests/rig/load/latency.h"
 #include "tests/rig/process.h"
 

@@ -14,7 +14,7 @@
 
 #include "bench/embedded_bench/member.h"
 #include "bench/embedded_bench/meter.h"
-#include "net/service/examples/store/store.h"
+#include "examples/store/store.h"
 #include "quorate/asio.h"
 #include "quorate/service.h"
 #include "quorate/typed.h"

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/base/random.h"
 #include "paxos/codec/archive.h"
-#include "paxos/random.h"
 
 namespace bench {
 

@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "tests/rig/load/script.h"
 #include "tests/rig/process.h"
 

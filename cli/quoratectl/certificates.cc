@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "cli/quoratectl/quoratectl.h"
-#include "net/service/admin/authority_folder.h"
 #include "net/tls/certified.h"
+#include "service/files/authority_folder.h"
 
 namespace paxos::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include <mutex>
 
 #include "cli/quoratectl/quoratectl.h"
-#include "net/service/fleet/backups.h"
 #include "quorate/admin.h"
+#include "service/fleet/backups.h"
 
 namespace paxos::cli {
 namespace {

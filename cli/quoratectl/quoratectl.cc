@@ -7,7 +7,7 @@
 #include "cli/help.h"
 #include "cli/line.h"
 #include "cli/version.h"
-#include "net/service/names.h"
+#include "service/common/names.h"
 
 namespace paxos::cli {
 namespace {

@@ -4,8 +4,8 @@
 #include <set>
 
 #include "cli/quoratectl/quoratectl.h"
-#include "net/service/admin/metrics.h"
-#include "net/service/fleet/mismatches.h"
+#include "service/fleet/mismatches.h"
+#include "service/monitor/metrics.h"
 
 namespace paxos::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include <variant>
 
 #include "lockservice/objects/force.h"
-#include "net/peers/news.h"
+#include "net/wire/news.h"
 
 namespace lockservice {
 namespace {

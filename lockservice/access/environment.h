@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "lockservice/client/identity_io.h"
-#include "net/service/program/arguments.h"
 #include "quorate/result.h"
+#include "service/program/arguments.h"
 
 namespace lockservice::detail {
 

@@ -17,8 +17,8 @@
 #include "lockservice/client/client.h"
 #include "lockservice/client/identity_io.h"
 #include "lockservice/client/near_server.h"
+#include "net/clients/server_connection.h"
 #include "net/runtime.h"
-#include "net/server_connection.h"
 
 namespace paxos::net::detail {
 class LeaderConnection;

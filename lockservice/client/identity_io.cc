@@ -3,8 +3,8 @@
 #include "lockservice/access/environment.h"
 #include "lockservice/cluster_file/json_file.h"
 #include "lockservice/protocol.h"
-#include "net/address.h"
 #include "net/connection.h"
+#include "net/loop/address.h"
 #include "net/peers/dial.h"
 #include "net/tls/tls.h"
 

@@ -7,8 +7,8 @@
 
 #include "lockservice/client/members/link_io.h"
 #include "lockservice/member_rules.h"
-#include "net/server_walk.h"
-#include "net/service/shortage.h"
+#include "net/clients/server_walk.h"
+#include "service/common/shortage.h"
 
 namespace lockservice {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "lockservice/client/deadline_io.h"
 #include "lockservice/client/session_thread_io.h"
-#include "net/address.h"
-#include "net/service/shortage.h"
+#include "net/loop/address.h"
+#include "service/common/shortage.h"
 
 namespace lockservice {
 

@@ -7,7 +7,7 @@
 #include "lockservice/client/session_thread_io.h"
 #include "lockservice/objects/leases/script_commit.h"
 #include "net/runtime.h"
-#include "paxos/threads.h"
+#include "paxos/base/threads.h"
 
 namespace lockservice {
 

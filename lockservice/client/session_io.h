@@ -92,7 +92,7 @@ class Session : public Observer {
   [[nodiscard]] paxos::Duration remaining() const;
   // Locks of it are valid until then. Compare it with paxos::net::Now(). CLOCK_BOOTTIME shows the
   // same to a millisecond, unless a time daemon has moved it by more than a quartz's error lately
-  // (net/clock.h). Other programs are told remaining().
+  // (net/loop/clock.h). Other programs are told remaining().
   [[nodiscard]] paxos::Instant valid_until() const;
 
  private:

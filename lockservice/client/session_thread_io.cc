@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "lockservice/client/deadline_io.h"
+#include "paxos/base/threads.h"
 #include "paxos/check.h"
-#include "paxos/threads.h"
 
 namespace lockservice {
 

@@ -15,8 +15,8 @@
 #include "lockservice/client/client_io.h"
 #include "lockservice/client/delivery.h"
 #include "lockservice/client/session_io.h"
-#include "net/loop.h"
-#include "paxos/forks.h"
+#include "net/loop/loop.h"
+#include "paxos/base/forks.h"
 
 namespace lockservice {
 

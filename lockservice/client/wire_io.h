@@ -1,4 +1,4 @@
-// How the lock service's clients use a ServerConnection (net/server_connection.h).
+// How the lock service's clients use a ServerConnection (net/clients/server_connection.h).
 #pragma once
 
 #include <chrono>
@@ -6,7 +6,7 @@
 
 #include "lockservice/client/identity_io.h"
 #include "lockservice/protocol.h"
-#include "net/server_connection.h"
+#include "net/clients/server_connection.h"
 
 namespace lockservice::detail {
 

@@ -32,9 +32,9 @@
 #include <string_view>
 #include <vector>
 
-#include "net/address.h"
+#include "net/loop/address.h"
+#include "paxos/core/genesis.h"
 #include "paxos/core/quorum.h"
-#include "paxos/members/genesis.h"
 #include "paxos/options.h"
 #include "paxos/types.h"
 #include "quorate/result.h"

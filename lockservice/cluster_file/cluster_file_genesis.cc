@@ -8,7 +8,7 @@
 #include <map>
 #include <string_view>
 
-#include "net/members/reach.h"
+#include "net/peers/reach.h"
 
 namespace lockservice {
 

@@ -23,7 +23,7 @@
 #include <vector>
 
 #include "lockservice/cluster_file/cluster_file.h"
-#include "paxos/members/genesis.h"
+#include "paxos/core/genesis.h"
 
 namespace lockservice {
 

@@ -11,7 +11,7 @@
 #include "lockservice/doors/overview.h"
 #include "lockservice/doors/platform.h"
 #include "lockservice/doors/redis/locks/del_rule.h"
-#include "net/stream_port.h"
+#include "net/streams/stream_port.h"
 
 namespace lockservice::doors {
 

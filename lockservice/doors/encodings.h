@@ -1,7 +1,7 @@
-// The encodings of net/encodings.h, under short names for the doors.
+// The encodings of net/wire/encodings.h, under short names for the doors.
 #pragma once
 
-#include "net/encodings.h"
+#include "net/wire/encodings.h"
 
 namespace lockservice {
 

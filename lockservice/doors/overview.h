@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "lockservice/protocol.h"
-#include "net/service/admin/metrics.h"
 #include "paxos/node_status.h"
+#include "service/monitor/metrics.h"
 
 namespace lockservice::doors {
 

@@ -13,7 +13,7 @@
 
 #include "lockservice/client/client_io.h"
 #include "net/runtime.h"
-#include "net/stream_port.h"
+#include "net/streams/stream_port.h"
 
 namespace lockservice::doors {
 

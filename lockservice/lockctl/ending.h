@@ -7,7 +7,7 @@
 #include <chrono>
 #include <optional>
 
-#include "paxos/kernel_clocks.h"
+#include "paxos/base/kernel_clocks.h"
 #include "paxos/time.h"
 
 namespace lockservice {

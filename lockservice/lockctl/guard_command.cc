@@ -6,7 +6,7 @@
 #include "lockservice/access/environment.h"
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
-#include "net/service/program/program.h"
+#include "service/program/program.h"
 
 namespace lockservice {
 namespace {

@@ -16,7 +16,7 @@
 #include "lockservice/lockctl/help.h"
 #include "lockservice/lockctl/lockctl.h"
 #include "lockservice/lockctl/signals.h"
-#include "net/service/program/program.h"
+#include "service/program/program.h"
 
 namespace lockservice {
 

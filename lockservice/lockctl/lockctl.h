@@ -12,8 +12,8 @@
 #include "lockservice/client/identity_io.h"
 #include "lockservice/guard/guard.h"
 #include "lockservice/objects/operation.h"
-#include "net/service/program/exit_code.h"
-#include "paxos/session/id.h"
+#include "paxos/base/session_id.h"
+#include "service/program/exit_code.h"
 
 namespace lockservice {
 

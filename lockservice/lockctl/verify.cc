@@ -1,5 +1,5 @@
 // verify: do all servers have the same state?
-#include "net/service/admin/verify.h"
+#include "service/tools/verify.h"
 
 #include <cstdio>
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "net/service/program/line_writer.h"
 #include "quorate/result.h"
+#include "service/program/line_writer.h"
 
 namespace lockservice {
 

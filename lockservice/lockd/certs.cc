@@ -11,7 +11,7 @@
 #include "lockservice/lockd/members/contact.h"
 #include "lockservice/lockd/members/listing.h"
 #include "lockservice/lockd/new_disk.h"
-#include "net/service/program/program.h"
+#include "service/program/program.h"
 
 namespace lockservice {
 

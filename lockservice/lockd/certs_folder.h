@@ -1,5 +1,5 @@
 // The folder that `lockd certs` fills: which authority and holders
-// (net/service/admin/authority_folder.h) it has, and where. Its folders are for their owner alone.
+// (service/files/authority_folder.h) it has, and where. Its folders are for their owner alone.
 //
 //   ca/            ca.crt, ca.key
 //   trust/         ca.crt
@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
-#include "net/service/admin/authority_folder.h"
 #include "quorate/result.h"
+#include "service/files/authority_folder.h"
 
 namespace lockservice {
 

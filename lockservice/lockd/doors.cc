@@ -7,7 +7,7 @@
 
 #include "lockservice/lockd/meters.h"
 #include "lockservice/lockd/protection.h"
-#include "net/client_budget.h"
+#include "net/streams/client_budget.h"
 #include "quorate/version.h"
 
 namespace lockservice {

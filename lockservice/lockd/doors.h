@@ -9,7 +9,7 @@
 
 #include "lockservice/doors/door.h"
 #include "lockservice/doors/gateway/cluster_overview.h"
-#include "net/peers/news.h"
+#include "net/wire/news.h"
 
 namespace lockservice {
 

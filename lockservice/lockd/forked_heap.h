@@ -1,4 +1,4 @@
-// Memory for the process that writes a snapshot (net/service/admin/forked_state.h).
+// Memory for the process that writes a snapshot (service/group/forked_state.h).
 //
 // A fork copies one thread. mimalloc has no handlers for that: if another thread was in the middle
 // of freeing a block, the copy waits for it for ever in its next allocation. So with

@@ -9,8 +9,8 @@
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/new_disk.h"
 #include "lockservice/saved_state.h"
-#include "net/service/names.h"
-#include "net/service/program/program.h"
+#include "service/common/names.h"
+#include "service/program/program.h"
 
 namespace lockservice {
 

@@ -17,7 +17,7 @@
 #include "lockservice/lockd/options/members.h"
 #include "lockservice/lockd/options/serving.h"
 #include "lockservice/lockd/options/words.h"
-#include "net/service/program/program.h"
+#include "service/program/program.h"
 
 namespace lockservice {
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "net/service/program/exit_code.h"
-#include "net/service/program/program.h"
 #include "paxos/options.h"
+#include "service/program/exit_code.h"
+#include "service/program/program.h"
 
 namespace lockservice {
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "lockservice/lockd/help/own_words.h"
-#include "net/service/program/program.h"
+#include "service/program/program.h"
 
 namespace lockservice {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "lockservice/cluster_file/cluster_file.h"
-#include "paxos/members/genesis.h"
+#include "paxos/core/genesis.h"
 #include "quorate/result.h"
 #include "storage/identity.h"
 

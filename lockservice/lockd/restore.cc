@@ -11,10 +11,10 @@
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/new_disk.h"
 #include "lockservice/saved_state.h"
-#include "net/service/admin/ancestor.h"
-#include "net/service/admin/stored_state.h"
-#include "net/service/program/program.h"
 #include "paxos/session/table.h"
+#include "service/files/ancestor.h"
+#include "service/program/program.h"
+#include "service/tools/stored_state.h"
 
 namespace lockservice {
 

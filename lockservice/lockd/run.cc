@@ -21,13 +21,13 @@
 #include "lockservice/lockd/service_manager.h"
 #include "lockservice/lockd/upkeep.h"
 #include "lockservice/server/server_io.h"
-#include "net/members/reach.h"
+#include "net/peers/reach.h"
 #include "net/runtime.h"
-#include "net/service/program/program.h"
 #include "net/service/shell.h"
 #include "net/slices.h"
-#include "net/starting.h"
-#include "paxos/health.h"
+#include "net/streams/starting.h"
+#include "paxos/status/health.h"
+#include "service/program/program.h"
 
 namespace lockservice {
 

@@ -9,8 +9,8 @@
 #include "lockservice/lockd/directory/notes.h"
 #include "lockservice/lockd/members/contact.h"
 #include "lockservice/server/server_io.h"
-#include "net/client_budget.h"
-#include "net/service/names.h"
+#include "net/streams/client_budget.h"
+#include "service/common/names.h"
 #include "storage/data_directory.h"
 
 namespace lockservice {

@@ -14,8 +14,8 @@
 
 #include "lockservice/objects/operation.h"
 #include "lockservice/objects/watch.h"
+#include "paxos/base/session_id.h"
 #include "paxos/codec/archive.h"
-#include "paxos/session/id.h"
 #include "paxos/time.h"
 
 namespace lockservice {

@@ -11,8 +11,8 @@
 #include <variant>
 #include <vector>
 
+#include "paxos/base/session_id.h"
 #include "paxos/codec/archive.h"
-#include "paxos/session/id.h"
 #include "paxos/types.h"
 
 namespace lockservice {

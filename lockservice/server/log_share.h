@@ -1,7 +1,7 @@
 // Sizes in words, as the lock service's programs print them.
 #pragma once
 
-#include "paxos/log_fill.h"
+#include "paxos/status/log_fill.h"
 
 namespace lockservice {
 

@@ -14,8 +14,8 @@
 #include "lockservice/server/log_share.h"
 #include "paxos/codec/archive.h"
 #include "paxos/core/first_index.h"
-#include "paxos/health.h"
 #include "paxos/session/in_order.h"
+#include "paxos/status/health.h"
 
 namespace lockservice {
 

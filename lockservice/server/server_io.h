@@ -18,14 +18,14 @@
 
 #include "lockservice/server/near_ports.h"
 #include "lockservice/server/server.h"
-#include "net/address.h"
-#include "net/client_listener.h"
+#include "net/clients/client_listener.h"
 #include "net/connection.h"
 #include "net/listener.h"
+#include "net/loop/address.h"
 #include "net/node_loop.h"
-#include "net/peers/news.h"
 #include "net/runtime.h"
 #include "net/tcp_transport.h"
+#include "net/wire/news.h"
 
 namespace paxos::net {
 class Tls;

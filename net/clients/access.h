@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "net/server_connection.h"
+#include "net/clients/server_connection.h"
 
 namespace paxos::net::detail {
 

@@ -13,7 +13,7 @@
 #include <cstdint>
 #include <string>
 
-#include "net/peers/hello.h"
+#include "net/wire/hello.h"
 #include "paxos/codec/archive.h"
 #include "paxos/codec/frame.h"
 #include "paxos/session/leader_news.h"

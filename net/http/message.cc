@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "net/encodings.h"
+#include "net/wire/encodings.h"
 
 namespace paxos::net::detail::http {
 namespace {

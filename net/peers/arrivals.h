@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "net/connection.h"
-#include "net/peers/hello.h"
+#include "net/wire/hello.h"
 
 namespace paxos::net {
 

@@ -7,16 +7,16 @@
 #include <string>
 #include <utility>
 
-#include "net/descriptors.h"
-#include "net/lookup.h"
-#include "net/peers/greeter.h"
+#include "net/loop/descriptors.h"
+#include "net/loop/lookup.h"
+#include "net/loop/socket.h"
 #include "net/peers/handshake_permit.h"
+#include "net/peers/trunks.h"
 #include "net/runtime.h"
-#include "net/socket.h"
-#include "net/starting.h"
 #include "net/streams/socket_inbox.h"
 #include "net/streams/socket_stream.h"
-#include "net/trunk/trunks.h"
+#include "net/streams/starting.h"
+#include "net/wire/greeter.h"
 
 namespace paxos::net {
 

@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <memory>
 
-#include "net/address.h"
 #include "net/connection.h"
-#include "net/peers/greeting.h"
+#include "net/loop/address.h"
+#include "net/wire/greeting.h"
 #include "quorate/result.h"
 #include "quorate/transport.h"
 
@@ -68,7 +68,8 @@ class Dial {
   Dial(const Dial&) = delete;
   Dial& operator=(const Dial&) = delete;
 
-  // Internal. The other side has taken the connection, and does not answer (net/starting.h).
+  // Internal. The other side has taken the connection, and does not answer
+  // (net/streams/starting.h).
   [[nodiscard]] bool FindsStarting() const;
 
  private:

@@ -7,7 +7,7 @@
 
 #include "net/peers/dial.h"
 #include "net/runtime.h"
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "paxos/types.h"
 
 namespace paxos::net {

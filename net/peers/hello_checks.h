@@ -6,9 +6,9 @@
 #include <optional>
 #include <set>
 
-#include "net/peers/greeting.h"
 #include "net/peers/installation.h"
 #include "net/peers/peer_table.h"
+#include "net/wire/greeting.h"
 
 namespace paxos::net::detail {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "net/connection.h"
-#include "net/peers/hello.h"
-#include "net/silence.h"
+#include "net/wire/hello.h"
+#include "net/wire/silence.h"
 #include "paxos/core/message.h"
 
 namespace paxos::net {

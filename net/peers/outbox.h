@@ -2,7 +2,7 @@
 // may wait (spare_peers.h), and so may the checksums of replies.
 #pragma once
 
-#include "net/envelope_encoder.h"
+#include "net/peers/envelope_encoder.h"
 #include "net/peers/peer_table.h"
 #include "net/peers/spare_peers.h"
 #include "net/runtime.h"

@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "net/peers/dialer.h"
-#include "net/peers/hello.h"
 #include "net/peers/link.h"
-#include "net/peers/news.h"
 #include "net/peers/roster.h"
+#include "net/wire/hello.h"
+#include "net/wire/news.h"
 
 namespace paxos::net {
 class PeerEvents;

@@ -83,9 +83,9 @@ void Refusals::OnDialRefused(NodeId id, DialFailure how, const Status& why) {
   NoteRefusal(id, why);
 }
 
-// A healthy peer resets one connection as it stops, or as it ends its start (net/starting.h). So a
-// reason is told only when a second dial fails for it. A new group starts on one host after the
-// other, which gets more time.
+// A healthy peer resets one connection as it stops, or as it ends its start
+// (net/streams/starting.h). So a reason is told only when a second dial fails for it. A new group
+// starts on one host after the other, which gets more time.
 void Refusals::OnDialUnanswered(NodeId id, const Status& why) {
   Peer& peer = table_.peers.at(id);
   if (peer.failed_dials.Hear(Now(), why.ToString())) return;

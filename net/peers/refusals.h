@@ -8,9 +8,9 @@
 
 #include <string>
 
-#include "net/peers/news.h"
 #include "net/peers/peer_table.h"
 #include "net/runtime.h"
+#include "net/wire/news.h"
 
 namespace paxos::net::detail {
 

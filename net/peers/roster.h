@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "net/address.h"
+#include "net/loop/address.h"
 #include "paxos/types.h"
 #include "quorate/result.h"
 

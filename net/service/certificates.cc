@@ -2,9 +2,9 @@
 
 #include <filesystem>
 
-#include "net/service/admin/authority_folder.h"
-#include "net/service/names.h"
 #include "net/tls/context.h"
+#include "service/common/names.h"
+#include "service/files/authority_folder.h"
 #include "storage/files/file_system.h"
 
 namespace paxos::service {

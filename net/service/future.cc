@@ -1,6 +1,6 @@
 #include "net/service/future.h"
 
-#include "net/loop.h"
+#include "net/loop/loop.h"
 
 namespace paxos::service {
 

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "net/service/log.h"
-#include "paxos/forks.h"
+#include "paxos/base/forks.h"
 #include "paxos/time.h"
 #include "quorate/result.h"
 

@@ -4,8 +4,8 @@
 #include <chrono>
 #include <ctime>
 
-#include "net/encodings.h"
-#include "net/service/program/error_lines.h"
+#include "net/wire/encodings.h"
+#include "service/program/error_lines.h"
 
 namespace paxos::service {
 

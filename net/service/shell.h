@@ -25,10 +25,10 @@
 #include <string>
 
 #include "net/node_loop.h"
-#include "net/service/admin/metrics.h"
 #include "net/service/log.h"
 #include "net/tls/tls.h"
 #include "paxos/session/server.h"
+#include "service/monitor/metrics.h"
 #include "storage/leveldb_storage.h"
 
 namespace paxos::net {

@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "net/service/fleet/register.h"
 #include "paxos/members/change.h"
-#include "paxos/status_fields.h"
+#include "paxos/status/status_fields.h"
 #include "paxos/verdict.h"
+#include "service/files/register.h"
 
 namespace paxos::service {
 

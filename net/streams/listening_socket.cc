@@ -10,8 +10,8 @@
 #include <string_view>
 #include <utility>
 
-#include "net/client_budget.h"
-#include "net/socket.h"
+#include "net/loop/socket.h"
+#include "net/streams/client_budget.h"
 
 namespace paxos::net {
 namespace {

@@ -10,10 +10,10 @@
 #include <optional>
 #include <string>
 
-#include "net/address.h"
-#include "net/descriptors.h"
+#include "net/loop/address.h"
+#include "net/loop/descriptors.h"
 #include "net/runtime.h"
-#include "paxos/forks.h"
+#include "paxos/base/forks.h"
 #include "quorate/result.h"
 
 namespace paxos::net {
@@ -48,8 +48,9 @@ struct ListeningOptions {
   std::function<void(AcceptedSocket)> on_socket{};
 
   // ---- internal
-  bool is_for_clients = false;  // their sockets come out of the budget (net/client_budget.h)
-  std::size_t reserved = 32;    // so many of them get in even if that is used up
+  bool is_for_clients =
+      false;                  // their sockets come out of the budget (net/streams/client_budget.h)
+  std::size_t reserved = 32;  // so many of them get in even if that is used up
   // Is told before `when_full` is asked.
   std::function<void(const Address& remote, const Status& why)> on_refusal{};
 };

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "net/trunk/bell.h"
+#include "net/loop/bell.h"
 
 namespace paxos::net::detail {
 

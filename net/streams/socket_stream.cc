@@ -9,7 +9,7 @@
 #include <cerrno>
 #include <utility>
 
-#include "net/socket.h"
+#include "net/loop/socket.h"
 
 namespace paxos::net {
 namespace {

@@ -1,5 +1,5 @@
 // A socket and its queue: what a Stream and a Connection are made of. Its calls are those of Stream
-// (net/stream.h). It outlives its owner while the last bytes are still on their way.
+// (net/streams/stream.h). It outlives its owner while the last bytes are still on their way.
 #pragma once
 
 #include <cstddef>
@@ -11,10 +11,10 @@
 #include <string>
 #include <string_view>
 
-#include "net/descriptors.h"
+#include "net/loop/descriptors.h"
 #include "net/runtime.h"
-#include "net/stream.h"
 #include "net/streams/listening_socket.h"
+#include "net/streams/stream.h"
 #include "net/tls/session.h"
 
 namespace paxos::net {

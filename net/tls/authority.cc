@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "net/address.h"
+#include "net/loop/address.h"
 #include "net/tls/x509.h"
 
 namespace paxos::net {

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "net/tls/certified.h"
-#include "paxos/threads.h"
+#include "paxos/base/threads.h"
 
 namespace paxos::net::detail {
 

@@ -6,7 +6,7 @@
 #include <limits>
 #include <utility>
 
-#include "net/address.h"
+#include "net/loop/address.h"
 #include "net/tls/context.h"
 #include "net/tls/failure.h"
 #include "net/tls/retired.h"

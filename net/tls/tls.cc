@@ -14,8 +14,8 @@
 #include <sstream>
 #include <utility>
 
-#include "net/paths.h"
-#include "net/socket.h"
+#include "net/loop/paths.h"
+#include "net/loop/socket.h"
 #include "net/tls/context.h"
 
 namespace paxos::net {

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "net/stream.h"
+#include "net/streams/stream.h"
 #include "net/tls/tls.h"
 #include "net/trunk/trunk.h"
 

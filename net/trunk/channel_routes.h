@@ -7,7 +7,7 @@
 #include <map>
 #include <memory>
 
-#include "net/starting.h"
+#include "net/streams/starting.h"
 #include "net/tls/tls.h"
 #include "net/trunk/trunk.h"
 

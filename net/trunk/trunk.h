@@ -13,10 +13,10 @@
 #include <utility>
 #include <vector>
 
+#include "net/loop/bell.h"
 #include "net/tls/certified.h"
-#include "net/trunk/bell.h"
 #include "paxos/codec/multiplexer.h"
-#include "paxos/liveness/pings.h"
+#include "paxos/election/pings.h"
 
 namespace paxos::net::detail {
 

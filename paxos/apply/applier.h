@@ -10,8 +10,8 @@
 
 #include "paxos/apply/backlog.h"
 #include "paxos/compare/divergence.h"
+#include "paxos/compare/reply_checks.h"
 #include "paxos/output.h"
-#include "paxos/reply_checks.h"
 #include "paxos/state_machine.h"
 
 namespace paxos {

@@ -4,7 +4,7 @@
 //
 // Work waits here because the owner has ended a slice (Node::SliceBy), or because of rule K2: a
 // database commits a slot, or switches to a peer's snapshot, only once the log durably reaches so
-// far. Voting goes on meanwhile. The replica keeps the backlog short (liveness/own_machine.h).
+// far. Voting goes on meanwhile. The replica keeps the backlog short (core/own_machine.h).
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@
 #include <span>
 #include <vector>
 
-#include "paxos/liveness/own_machine.h"
+#include "paxos/core/own_machine.h"
 #include "paxos/node_status.h"
 #include "paxos/output.h"
 

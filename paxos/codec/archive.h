@@ -8,10 +8,10 @@
 #include <utility>
 #include <variant>
 
+#include "paxos/base/named.h"
 #include "paxos/codec/binary_reader.h"
 #include "paxos/codec/binary_writer.h"
 #include "paxos/codec/json_writer.h"
-#include "paxos/codec/named.h"
 #include "paxos/codec/text_writer.h"
 #include "quorate/result.h"
 

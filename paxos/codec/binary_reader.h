@@ -10,8 +10,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "paxos/base/named.h"
 #include "paxos/codec/binary_writer.h"
-#include "paxos/codec/named.h"
 #include "paxos/codec/shape.h"
 #include "quorate/result.h"
 

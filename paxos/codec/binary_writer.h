@@ -8,8 +8,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "paxos/base/named.h"
 #include "paxos/check.h"
-#include "paxos/codec/named.h"
 #include "paxos/codec/shape.h"
 
 namespace paxos {

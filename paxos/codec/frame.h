@@ -32,7 +32,7 @@ enum class FrameType : std::uint8_t {
   kBackupRequest = 6,
   kBackupPart = 7,
   kComparisonRequest = 8,
-  kBatch = 9,        // stands for several frames of clients (net/frame_batch.h)
+  kBatch = 9,        // stands for several frames of clients (net/wire/frame_batch.h)
   kLeaderNews = 10,  // net/clients/port_protocol.h has this and the next
   kRelay = 11,
 };

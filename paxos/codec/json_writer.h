@@ -7,7 +7,7 @@
 #include <type_traits>
 #include <variant>
 
-#include "paxos/codec/named.h"
+#include "paxos/base/named.h"
 #include "paxos/codec/shape.h"
 #include "paxos/codec/text_writer.h"
 

@@ -16,7 +16,7 @@
 #include <variant>
 #include <vector>
 
-#include "paxos/strong_id.h"
+#include "paxos/base/strong_id.h"
 
 // What kind of type is this? One concept for each thing an archive can write, so that the four
 // archives (binary writer and reader, JSON, text) are each one list of overloads. The concepts are

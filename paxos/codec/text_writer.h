@@ -8,7 +8,7 @@
 #include <type_traits>
 #include <variant>
 
-#include "paxos/codec/named.h"
+#include "paxos/base/named.h"
 #include "paxos/codec/shape.h"
 
 // Text for people: the same words in logs, check failures, transcripts and test failures.

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "paxos/members/configuration.h"
+#include "paxos/core/configuration.h"
 
 namespace paxos {
 namespace {

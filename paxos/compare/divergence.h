@@ -14,8 +14,8 @@
 #include <optional>
 
 #include "paxos/compare/log_checks.h"
+#include "paxos/compare/reply_checks.h"
 #include "paxos/members/change.h"
-#include "paxos/reply_checks.h"
 
 namespace paxos::detail {
 

@@ -15,9 +15,9 @@
 #include <set>
 
 #include "paxos/compare/comparison.h"
-#include "paxos/compare/log_check.h"
+#include "paxos/core/log_check.h"
 #include "paxos/core/outbox.h"
-#include "paxos/core/replica_view.h"
+#include "paxos/view/replica_view.h"
 
 namespace paxos::detail {
 

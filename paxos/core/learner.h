@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "paxos/core/configurations.h"
 #include "paxos/core/log_position.h"
-#include "paxos/members/configurations.h"
 #include "paxos/options.h"
 #include "paxos/output.h"
 #include "paxos/types.h"

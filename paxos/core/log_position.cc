@@ -4,8 +4,8 @@
 #include <array>
 
 #include "paxos/codec/crc32c.h"
+#include "paxos/core/configuration.h"
 #include "paxos/core/first_index.h"
-#include "paxos/members/configuration.h"
 
 namespace paxos {
 namespace {

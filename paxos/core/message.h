@@ -22,8 +22,8 @@
 #include <variant>
 #include <vector>
 
-#include "paxos/compare/log_check.h"
-#include "paxos/snapshots/snapshot.h"
+#include "paxos/core/log_check.h"
+#include "paxos/core/snapshot.h"
 #include "paxos/types.h"
 
 namespace paxos {

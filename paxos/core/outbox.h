@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "paxos/liveness/own_disk.h"
+#include "paxos/core/own_disk.h"
 #include "paxos/options.h"
 #include "paxos/output.h"
 

@@ -8,9 +8,9 @@
 
 #include <vector>
 
+#include "paxos/core/orphans.h"
 #include "paxos/core/outbox.h"
 #include "paxos/core/proposer.h"
-#include "paxos/liveness/orphans.h"
 
 namespace paxos::detail {
 

@@ -17,9 +17,9 @@
 #include <variant>
 #include <vector>
 
+#include "paxos/core/gathering.h"
 #include "paxos/core/learner.h"
 #include "paxos/core/message.h"
-#include "paxos/liveness/gathering.h"
 #include "paxos/options.h"
 #include "paxos/output.h"
 

@@ -5,7 +5,7 @@
 #include <variant>
 #include <vector>
 
-#include "paxos/snapshots/snapshot.h"
+#include "paxos/core/snapshot.h"
 #include "paxos/types.h"
 
 namespace paxos {

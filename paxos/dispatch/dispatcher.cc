@@ -5,9 +5,9 @@
 #include <utility>
 #include <variant>
 
+#include "paxos/core/reasons.h"
 #include "paxos/disk_state.h"
 #include "paxos/dispatch/machine_threw.h"
-#include "paxos/reasons.h"
 #include "paxos/session/call_view.h"
 
 namespace paxos::service::detail {

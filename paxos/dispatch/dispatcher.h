@@ -15,9 +15,9 @@
 #include <string>
 #include <string_view>
 
+#include "paxos/base/hash_index.h"
 #include "paxos/dispatch/inquiries.h"
 #include "paxos/dispatch/typed_clients.h"
-#include "paxos/hash_index.h"
 #include "paxos/session/apply_scheduler.h"
 #include "paxos/session/gate.h"
 #include "paxos/session/subscriptions.h"

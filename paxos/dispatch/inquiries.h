@@ -17,7 +17,7 @@
 #include "paxos/node_status.h"
 #include "paxos/session/events.h"
 #include "paxos/session/protocol.h"
-#include "paxos/status_fields.h"
+#include "paxos/status/status_fields.h"
 
 namespace paxos::service {
 

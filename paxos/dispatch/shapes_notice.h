@@ -1,7 +1,7 @@
 // How a typed client tells a server in which shapes its requests are written [U3]. One Client may
 // have TypedClients of several machines, so the shapes of a connection have numbers.
 //
-//   client (client/shapes_announcer.h)                         server (typed_clients.h)
+//   client (service/client/shapes_announcer.h)                 server (typed_clients.h)
 //     | kShapesRequest: {number 1, the shapes}  ------------->  |  compares them with its own
 //     | calls and questions, without waiting  --------------->  |  refuses those that differ
 //     | kShapesRequest: {number 0}, then an untyped call  --->  |

@@ -12,9 +12,9 @@
 #include <variant>
 #include <vector>
 
+#include "paxos/core/configuration.h"
+#include "paxos/core/reasons.h"
 #include "paxos/levels.h"
-#include "paxos/members/configuration.h"
-#include "paxos/reasons.h"
 #include "paxos/time.h"
 #include "quorate/result.h"
 

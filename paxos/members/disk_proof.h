@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "paxos/core/replica_view.h"
+#include "paxos/view/replica_view.h"
 
 namespace paxos::detail {
 

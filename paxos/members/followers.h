@@ -5,7 +5,7 @@
 #include <map>
 #include <optional>
 
-#include "paxos/liveness/pings.h"
+#include "paxos/election/pings.h"
 #include "paxos/members/change.h"
 #include "paxos/options.h"
 #include "paxos/time.h"

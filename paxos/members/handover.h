@@ -8,10 +8,10 @@
 #include <optional>
 
 #include "paxos/core/outbox.h"
-#include "paxos/core/replica_view.h"
 #include "paxos/members/change.h"
 #include "paxos/members/followers.h"
 #include "paxos/members/plan.h"
+#include "paxos/view/replica_view.h"
 
 namespace paxos::detail {
 

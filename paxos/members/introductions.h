@@ -11,7 +11,7 @@
 #include <set>
 #include <vector>
 
-#include "paxos/codec/named.h"
+#include "paxos/base/named.h"
 #include "paxos/options.h"
 #include "paxos/time.h"
 

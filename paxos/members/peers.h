@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "paxos/core/outbox.h"
-#include "paxos/core/replica_view.h"
 #include "paxos/members/introductions.h"
+#include "paxos/view/replica_view.h"
 
 namespace paxos::detail {
 

@@ -6,8 +6,8 @@
 #include <optional>
 #include <vector>
 
+#include "paxos/core/configurations.h"
 #include "paxos/members/change.h"
-#include "paxos/members/configurations.h"
 
 namespace paxos {
 

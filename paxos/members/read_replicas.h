@@ -2,9 +2,9 @@
 // Quorums need none of this, since they count only voters.
 #pragma once
 
-#include "paxos/core/replica_view.h"
 #include "paxos/members/followers.h"
 #include "paxos/members/plan.h"
+#include "paxos/view/replica_view.h"
 
 namespace paxos::detail {
 

@@ -6,11 +6,11 @@
 #include <optional>
 #include <string>
 
-#include "paxos/core/replica_view.h"
 #include "paxos/members/change.h"
 #include "paxos/members/disk_proof.h"
 #include "paxos/members/followers.h"
 #include "paxos/members/plan.h"
+#include "paxos/view/replica_view.h"
 
 namespace paxos::detail {
 

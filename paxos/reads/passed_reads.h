@@ -11,9 +11,9 @@
 #include <map>
 
 #include "paxos/core/outbox.h"
-#include "paxos/core/replica_view.h"
 #include "paxos/reads/follower_reads.h"
 #include "paxos/reads/read_rounds.h"
+#include "paxos/view/replica_view.h"
 
 namespace paxos::detail {
 

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "paxos/core/outbox.h"
-#include "paxos/core/replica_view.h"
 #include "paxos/reads/follower_reads.h"
 #include "paxos/reads/read_lease.h"
 #include "paxos/reads/read_rounds.h"
+#include "paxos/view/replica_view.h"
 
 namespace paxos::detail {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "paxos/kernel_clocks.h"
+#include "paxos/base/kernel_clocks.h"
 
 namespace paxos {
 

@@ -29,7 +29,7 @@
 #include <map>
 #include <optional>
 
-#include "paxos/codec/named.h"
+#include "paxos/base/named.h"
 #include "paxos/core/quorum.h"
 #include "paxos/core/record.h"
 #include "paxos/options.h"

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "paxos/liveness/window_bounds.h"
+#include "paxos/catch_up/window_bounds.h"
 
 namespace paxos::detail {
 namespace {

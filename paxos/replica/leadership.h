@@ -7,14 +7,14 @@
 #include <optional>
 #include <set>
 
+#include "paxos/catch_up/link_window.h"
 #include "paxos/core/outbox.h"
-#include "paxos/core/replica_view.h"
-#include "paxos/liveness/heartbeats.h"
-#include "paxos/liveness/link_window.h"
+#include "paxos/election/heartbeats.h"
 #include "paxos/members/followers.h"
 #include "paxos/members/handover.h"
 #include "paxos/members/reconfiguration.h"
 #include "paxos/reads/read_index.h"
+#include "paxos/view/replica_view.h"
 
 namespace paxos::detail {
 
@@ -32,12 +32,12 @@ struct Leadership {
                               std::map<NodeId, PersistSeq> gossip);
   // A member has acknowledged a heartbeat of this ballot.
   void OnAck(const ReplicaView& view, Outbox& outbox, NodeId from, const HeartbeatAck& message);
-  // Pings can stand in for heartbeats (liveness/pings.h): a quorum's are heard, and no member is
+  // Pings can stand in for heartbeats (election/pings.h): a quorum's are heard, and no member is
   // on a direct link.
   [[nodiscard]] static bool MayRest(const ReplicaView& view);
   // The pings of a peer's host have stopped or go on, or its link has ended.
   void OnPings(const ReplicaView& view, NodeId peer);
-  // The state machines lag too far for another such command (liveness/own_machine.h).
+  // The state machines lag too far for another such command (core/own_machine.h).
   [[nodiscard]] bool PushesBack(const ReplicaView& view, Urgency urgency) const;
   // None while the links carry all that comes.
   [[nodiscard]] std::optional<QueueRoom> RoomInQueue(const ReplicaView& view) const;

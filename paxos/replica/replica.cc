@@ -7,8 +7,8 @@
 
 #include "paxos/check.h"
 #include "paxos/core/first_index.h"
-#include "paxos/health.h"
 #include "paxos/members/read_replicas.h"
+#include "paxos/status/health.h"
 
 namespace paxos {
 namespace {

@@ -16,8 +16,10 @@
 #include <span>
 #include <utility>
 
+#include "paxos/catch_up/fetcher.h"
 #include "paxos/compare/divergence.h"
 #include "paxos/compare/log_checks.h"
+#include "paxos/compare/reply_checks.h"
 #include "paxos/core/acceptor.h"
 #include "paxos/core/learner.h"
 #include "paxos/core/message.h"
@@ -25,10 +27,7 @@
 #include "paxos/core/outcomes.h"
 #include "paxos/core/proposer.h"
 #include "paxos/core/record.h"
-#include "paxos/core/replica_view.h"
-#include "paxos/liveness/doubt.h"
-#include "paxos/liveness/election.h"
-#include "paxos/liveness/fetcher.h"
+#include "paxos/election/election.h"
 #include "paxos/members/change.h"
 #include "paxos/members/handover.h"
 #include "paxos/members/peers.h"
@@ -38,10 +37,11 @@
 #include "paxos/reads/passed_reads.h"
 #include "paxos/reads/read_index.h"
 #include "paxos/reads/read_lease.h"
+#include "paxos/recovery/doubt.h"
 #include "paxos/replica/leadership.h"
-#include "paxos/reply_checks.h"
 #include "paxos/snapshots/stored_log.h"
 #include "paxos/upgrade/upgrade.h"
+#include "paxos/view/replica_view.h"
 
 namespace paxos {
 
@@ -73,7 +73,7 @@ class Replica {
   void OnReach(detail::Reach reach) { reach_ = reach; }
   void OnLinkUp(Instant now, NodeId peer);
   void OnLinkDown(Instant now, NodeId peer);
-  // Internal. For a link on a trunk: right after OnLinkUp, and at each change (liveness/pings.h).
+  // Internal. For a link on a trunk: right after OnLinkUp, and at each change (election/pings.h).
   void OnPings(Instant now, NodeId peer, detail::Pings pings);
   // The machine was suspended, so its clock may be off by kResumeErrorMax: a leader steps down, and
   // a granted read lease lasts longer. Before any other input with such a time.

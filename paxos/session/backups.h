@@ -19,9 +19,9 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/compare/requests.h"
+#include "paxos/core/snapshot.h"
+#include "paxos/session/comparison_requests.h"
 #include "paxos/session/server.h"
-#include "paxos/snapshots/snapshot.h"
 
 namespace paxos::detail {
 

@@ -37,7 +37,7 @@
 #include <variant>
 #include <vector>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "paxos/session/client/ended_call.h"
 #include "paxos/session/client/expectation.h"
 #include "paxos/session/client/options.h"

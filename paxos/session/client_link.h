@@ -15,10 +15,10 @@
 #include <string>
 #include <vector>
 
+#include "paxos/base/random.h"
+#include "paxos/base/strong_id.h"
 #include "paxos/codec/archive.h"
-#include "paxos/random.h"
 #include "paxos/session/client/endpoints.h"
-#include "paxos/strong_id.h"
 #include "paxos/time.h"
 
 namespace paxos {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "paxos/kernel_clocks.h"
+#include "paxos/base/kernel_clocks.h"
 
 namespace paxos {
 

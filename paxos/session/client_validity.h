@@ -12,8 +12,8 @@
 #include <optional>
 #include <string>
 
+#include "paxos/base/session_id.h"
 #include "paxos/codec/archive.h"
-#include "paxos/session/id.h"
 #include "paxos/time.h"
 
 namespace paxos {

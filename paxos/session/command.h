@@ -8,8 +8,8 @@
 #include <variant>
 #include <vector>
 
+#include "paxos/base/session_id.h"
 #include "paxos/codec/archive.h"
-#include "paxos/session/id.h"
 
 namespace paxos {
 

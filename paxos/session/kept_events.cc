@@ -1,6 +1,6 @@
 #include "paxos/session/kept_events.h"
 
-#include "paxos/large_string.h"
+#include "paxos/base/large_string.h"
 
 namespace paxos::detail {
 namespace {

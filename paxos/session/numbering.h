@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "paxos/codec/named.h"
+#include "paxos/base/named.h"
 #include "paxos/session/events.h"
 #include "paxos/time.h"
 #include "paxos/types.h"

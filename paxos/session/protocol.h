@@ -13,7 +13,7 @@
 #include <variant>
 
 #include "paxos/codec/archive.h"
-#include "paxos/reasons.h"
+#include "paxos/core/reasons.h"
 #include "paxos/session/command.h"
 #include "paxos/types.h"
 

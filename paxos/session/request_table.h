@@ -14,8 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/base/hash_index.h"
 #include "paxos/check.h"
-#include "paxos/hash_index.h"
 #include "paxos/session/requests.h"
 
 namespace paxos {

@@ -7,7 +7,7 @@
 #include <optional>
 #include <variant>
 
-#include "paxos/hash_index.h"
+#include "paxos/base/hash_index.h"
 #include "paxos/session/protocol.h"
 #include "paxos/session/server_options.h"
 #include "paxos/time.h"

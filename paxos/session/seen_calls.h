@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/codec/named.h"
+#include "paxos/base/named.h"
 
 namespace paxos::detail {
 

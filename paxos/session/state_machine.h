@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "paxos/base/session_id.h"
 #include "paxos/session/events.h"
-#include "paxos/session/id.h"
 #include "paxos/state_machine.h"
 
 namespace paxos {
@@ -93,7 +93,7 @@ class SessionStateMachine {
   virtual void Swap(SessionStateMachine& /*other*/) {}
 
   // The machine has given this reply to a call that does not wait. True: the reply is dropped.
-  // False: a check fails, on every node and again at each start. net/service drops such replies.
+  // False: a check fails, on every node and again at each start. A Service drops such replies.
   virtual bool DropsStrayReply(const LateReply& /*reply*/) { return false; }
 
   // Moves the events of the last command to the end of `events` [E1]. The table sets `position`.

@@ -6,8 +6,8 @@
 #include <set>
 #include <utility>
 
+#include "paxos/base/large_string.h"
 #include "paxos/check.h"
-#include "paxos/large_string.h"
 #include "paxos/session/table_on_disk.h"
 
 namespace paxos {

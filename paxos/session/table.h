@@ -46,7 +46,7 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/hash_index.h"
+#include "paxos/base/hash_index.h"
 #include "paxos/session/call_view.h"
 #include "paxos/session/command.h"
 #include "paxos/session/kept_events.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 
 namespace paxos {
 namespace {

@@ -7,8 +7,8 @@
 #include <optional>
 
 #include "paxos/core/record.h"
+#include "paxos/core/snapshot.h"
 #include "paxos/options.h"
-#include "paxos/snapshots/snapshot.h"
 #include "paxos/time.h"
 
 namespace paxos {

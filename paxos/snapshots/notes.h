@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "paxos/core/genesis.h"
 #include "paxos/core/record.h"
-#include "paxos/members/genesis.h"
 #include "paxos/options.h"
 #include "paxos/storage.h"
 

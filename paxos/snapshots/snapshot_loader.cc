@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "paxos/large_string.h"
+#include "paxos/base/large_string.h"
 
 namespace paxos {
 namespace {

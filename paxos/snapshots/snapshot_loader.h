@@ -6,7 +6,7 @@
 #include <atomic>
 #include <memory>
 
-#include "paxos/snapshots/snapshot.h"
+#include "paxos/core/snapshot.h"
 #include "paxos/state_machine.h"
 #include "paxos/storage.h"
 

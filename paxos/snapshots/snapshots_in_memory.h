@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "paxos/random.h"
-#include "paxos/snapshots/snapshot.h"
+#include "paxos/base/random.h"
+#include "paxos/core/snapshot.h"
 #include "quorate/result.h"
 
 namespace paxos {

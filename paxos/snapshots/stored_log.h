@@ -6,9 +6,9 @@
 #include <optional>
 
 #include "paxos/core/outbox.h"
-#include "paxos/core/replica_view.h"
 #include "paxos/snapshots/checkpoints.h"
 #include "paxos/snapshots/compaction.h"
+#include "paxos/view/replica_view.h"
 
 namespace paxos::detail {
 

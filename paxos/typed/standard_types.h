@@ -28,7 +28,7 @@
 #include <utility>
 #include <variant>
 
-#include "paxos/codec/named.h"
+#include "paxos/base/named.h"
 #include "paxos/codec/shape.h"
 
 namespace paxos {

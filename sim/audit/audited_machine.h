@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "paxos/state_machine.h"
 
 namespace paxos::sim {

@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/base/random.h"
 #include "paxos/codec/text_writer.h"
-#include "paxos/random.h"
 
 namespace paxos::sim {
 namespace {

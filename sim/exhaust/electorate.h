@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "paxos/check.h"
-#include "paxos/members/configuration.h"
+#include "paxos/core/configuration.h"
 
 namespace paxos::sim {
 

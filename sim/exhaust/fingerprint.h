@@ -10,9 +10,9 @@
 #include <string_view>
 #include <vector>
 
+#include "paxos/catch_up/catch_up.h"
 #include "paxos/codec/shape.h"
 #include "paxos/core/quorum.h"
-#include "paxos/liveness/catch_up.h"
 #include "paxos/output.h"
 #include "sim/world/hash.h"
 

@@ -3,7 +3,7 @@
 // clocks, and nothing else.
 #pragma once
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "sim/faults/fault.h"
 #include "sim/world/clock.h"
 

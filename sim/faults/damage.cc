@@ -1,6 +1,6 @@
 #include "sim/faults/damage.h"
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 
 namespace paxos::sim {
 

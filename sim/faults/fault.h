@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "paxos/codec/named.h"
-#include "paxos/random.h"
+#include "paxos/base/named.h"
+#include "paxos/base/random.h"
 #include "sim/world/true_time.h"
 
 namespace paxos::sim {

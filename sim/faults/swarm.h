@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "paxos/liveness/pings.h"
+#include "paxos/election/pings.h"
 #include "paxos/options.h"
 #include "sim/faults/clock_swarm.h"
 #include "sim/faults/fault.h"

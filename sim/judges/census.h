@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/codec/named.h"
+#include "paxos/base/named.h"
 #include "paxos/codec/shape.h"
 
 namespace paxos::sim {

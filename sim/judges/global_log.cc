@@ -5,8 +5,8 @@
 
 #include "paxos/check.h"
 #include "paxos/codec/archive.h"
+#include "paxos/core/configuration.h"
 #include "paxos/core/first_index.h"
-#include "paxos/members/configuration.h"
 #include "sim/faults/clock_swarm.h"
 #include "sim/world/hash.h"
 

@@ -22,7 +22,7 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "sim/judges/fingerprint_table.h"
 #include "sim/world/true_time.h"
 

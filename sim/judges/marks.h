@@ -16,7 +16,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "paxos/codec/named.h"
+#include "paxos/base/named.h"
 
 namespace paxos::sim {
 

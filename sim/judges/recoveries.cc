@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "paxos/check.h"
-#include "paxos/liveness/doubt.h"
+#include "paxos/recovery/doubt.h"
 #include "sim/judges/upgrades.h"
 #include "sim/judges/violation.h"
 

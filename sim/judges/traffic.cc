@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "paxos/catch_up/fetcher.h"
 #include "paxos/check.h"
-#include "paxos/liveness/fetcher.h"
 
 namespace paxos::sim {
 namespace {

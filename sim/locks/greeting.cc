@@ -1,6 +1,6 @@
 #include "sim/locks/greeting.h"
 
-#include "net/peers/hello.h"
+#include "net/wire/hello.h"
 
 namespace paxos::sim {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/peers/hello.h"
+#include "net/wire/hello.h"
 #include "paxos/check.h"
 #include "sim/world/small_world.h"
 

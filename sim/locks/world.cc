@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "net/service/program/exit_code.h"
 #include "paxos/check.h"
 #include "paxos/core/first_index.h"
+#include "service/program/exit_code.h"
 #include "sim/judges/violation.h"
 #include "sim/locks/doors/doors.h"
 #include "sim/locks/greeting.h"

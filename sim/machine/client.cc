@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/core/reasons.h"
 #include "paxos/dispatch/inquiries.h"
-#include "paxos/reasons.h"
 #include "paxos/session/call_view.h"
 
 namespace paxos::sim {

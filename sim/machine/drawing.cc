@@ -1,7 +1,7 @@
 #include "sim/machine/drawing.h"
 
 #include "paxos/codec/text_writer.h"
-#include "paxos/reasons.h"
+#include "paxos/core/reasons.h"
 #include "sim/tools/picture.h"
 
 namespace paxos::sim {

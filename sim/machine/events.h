@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "paxos/session/events.h"
 #include "paxos/session/protocol.h"
 

@@ -15,7 +15,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "quorate/machine.h"
 
 namespace paxos::sim {

@@ -1,6 +1,6 @@
 #include "sim/machine/server.h"
 
-#include "paxos/reasons.h"
+#include "paxos/core/reasons.h"
 #include "sim/world/slow_machine.h"
 
 namespace paxos::sim {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "paxos/check.h"
-#include "paxos/reasons.h"
+#include "paxos/core/reasons.h"
 #include "sim/judges/violation.h"
 #include "sim/machine/folders.h"
 #include "sim/machine/server.h"

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "paxos/codec/text_writer.h"
+#include "paxos/core/reasons.h"
 #include "paxos/dispatch/inquiries.h"
-#include "paxos/reasons.h"
 #include "paxos/session/terms.h"
 #include "paxos/session/tie.h"
 #include "sim/audit/audited_machine.h"

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "sim/world/observer.h"
 
 namespace paxos::sim {

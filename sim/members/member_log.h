@@ -10,7 +10,7 @@
 #include <set>
 #include <vector>
 
-#include "paxos/members/configuration.h"
+#include "paxos/core/configuration.h"
 #include "paxos/types.h"
 
 namespace paxos::sim {

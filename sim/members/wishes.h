@@ -3,8 +3,8 @@
 
 #include <optional>
 
+#include "paxos/base/random.h"
 #include "paxos/members/change.h"
-#include "paxos/random.h"
 #include "sim/members/member_log.h"
 
 namespace paxos::sim {

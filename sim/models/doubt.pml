@@ -1,4 +1,4 @@
-/* Rule N2 (paxos/liveness/doubt.h) for Spin: three nodes and one slot. tests/sim/doubt_model_test
+/* Rule N2 (paxos/recovery/doubt.h) for Spin: three nodes and one slot. tests/sim/doubt_model_test
  * searches all histories.
  *
  * Node 0 may lose its last record twice, also while it is in doubt. Node 1 may find a torn record

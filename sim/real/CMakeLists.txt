@@ -15,7 +15,7 @@ quorate_link_first(realsim quorate_paxos quorate_storage quorate_net quorate_ser
 # It is for work on Quorate itself, and is not installed.
 set_target_properties(realsim PROPERTIES EXCLUDE_FROM_ALL ON)
 
-option(QUORATE_REALSIM_COVERAGE "For ./dev coverage --real: count the lines of storage/ and net/" OFF)
+option(QUORATE_REALSIM_COVERAGE "For ./dev coverage --real: count the lines of storage/, net/ and service/" OFF)
 if(QUORATE_REALSIM_COVERAGE)
   foreach(library IN ITEMS paxos storage net service realsim)
     target_compile_options(quorate_${library} PRIVATE -O1)

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "net/service/epoch.h"
 #include "paxos/disk_state.h"
+#include "service/common/epoch.h"
 #include "sim/machine/checked_machine.h"
 #include "sim/machine/new_calls.h"
 #include "sim/machine/words.h"

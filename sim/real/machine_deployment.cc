@@ -8,8 +8,8 @@
 #include <thread>
 
 #include "net/service/certificates.h"
-#include "net/service/names.h"
 #include "quorate/admin.h"
+#include "service/common/names.h"
 #include "sim/audit/mistakes.h"
 #include "sim/machine/folders.h"
 #include "sim/real/client_pace.h"

@@ -8,7 +8,7 @@
 #include <csignal>
 #include <system_error>
 
-#include "net/service/program/exit_code.h"
+#include "service/program/exit_code.h"
 #include "sim/real/os/guard.h"
 
 namespace paxos::sim::real {

@@ -6,9 +6,9 @@
 
 #include <thread>
 
-#include "net/service/admin/authority_folder.h"
-#include "net/service/protocol.h"
-#include "net/service/server/protection.h"
+#include "service/common/protocol.h"
+#include "service/files/authority_folder.h"
+#include "service/group/protection.h"
 
 namespace paxos::sim::real {
 namespace {

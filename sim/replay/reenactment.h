@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "sim/exhaust/nodes.h"
 #include "sim/replay/chronicle.h"
 

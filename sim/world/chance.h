@@ -7,7 +7,7 @@
 
 #include <cstdint>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "paxos/time.h"
 #include "sim/faults/strikes.h"
 

@@ -1,5 +1,5 @@
 // The clocks of one machine, as its kernel shows them, and the time that the product makes of them
-// (paxos/kernel_clocks.h and paxos/kernel_clocks.h, which net/ calls too).
+// (paxos/base/kernel_clocks.h and paxos/base/kernel_clocks.h, which net/ calls too).
 //
 //   hardware ── raw (clock.h: within the drift that is assumed)
 //                └─ monotonic: raw, steered by a time daemon, far beyond that drift
@@ -8,7 +8,7 @@
 
 #include <optional>
 
-#include "paxos/kernel_clocks.h"
+#include "paxos/base/kernel_clocks.h"
 #include "sim/faults/clock_swarm.h"
 #include "sim/world/clock.h"
 #include "sim/world/true_time.h"

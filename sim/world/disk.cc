@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "paxos/check.h"
-#include "paxos/liveness/doubt.h"
+#include "paxos/recovery/doubt.h"
 
 namespace paxos::sim {
 

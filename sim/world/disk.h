@@ -22,8 +22,8 @@
 #include <string>
 #include <vector>
 
-#include "paxos/core/log_state.h"
-#include "paxos/random.h"
+#include "paxos/base/random.h"
+#include "paxos/log/log_state.h"
 #include "paxos/snapshots/snapshots_in_memory.h"
 #include "paxos/storage.h"
 #include "sim/world/chance.h"

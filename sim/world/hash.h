@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 
 namespace paxos::sim {
 

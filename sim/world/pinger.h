@@ -1,4 +1,4 @@
-// The pings of trunks, in a Cluster with the class `pings` (paxos/liveness/pings.h).
+// The pings of trunks, in a Cluster with the class `pings` (paxos/election/pings.h).
 //
 // No ping travels: at each tick, every end of a link looks whether one would have arrived. Half of
 // the pauses freeze a whole host. In the others only the group hangs, and its host pings on.
@@ -10,8 +10,8 @@
 #include <optional>
 #include <utility>
 
-#include "paxos/liveness/pings.h"
-#include "paxos/random.h"
+#include "paxos/base/random.h"
+#include "paxos/election/pings.h"
 
 namespace paxos::sim {
 class Cluster;

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "paxos/check.h"
-#include "paxos/core/journal_gaps.h"
+#include "paxos/log/journal_gaps.h"
 
 namespace paxos::sim::detail {
 namespace {

@@ -7,8 +7,8 @@
 #include <optional>
 #include <vector>
 
-#include "paxos/core/unflushed_log.h"
-#include "paxos/random.h"
+#include "paxos/base/random.h"
+#include "paxos/log/unflushed_log.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/journal_run.h"
 

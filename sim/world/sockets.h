@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/strong_id.h"
+#include "paxos/base/strong_id.h"
 #include "paxos/types.h"
 #include "sim/world/chance.h"
 #include "sim/world/event_queue.h"

@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-#include "paxos/forks.h"
+#include "paxos/base/forks.h"
 #include "quorate/result.h"
 
 namespace paxos::storage {

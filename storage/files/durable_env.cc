@@ -5,8 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "paxos/base/threads.h"
 #include "paxos/codec/crc32c.h"
-#include "paxos/threads.h"
 #include "storage/log/leveldb_terms.h"
 #include "storage/log/log_end.h"
 #include "storage/log/mending.h"

@@ -8,7 +8,7 @@
 #include <system_error>
 #include <utility>
 
-#include "paxos/threads.h"
+#include "paxos/base/threads.h"
 #include "storage/files/file_system.h"
 #include "storage/worker.h"
 

@@ -6,7 +6,7 @@
 #include <functional>
 #include <vector>
 
-#include "paxos/core/unflushed_log.h"
+#include "paxos/log/unflushed_log.h"
 #include "storage/journal/journal.h"
 #include "storage/log/announcer.h"
 #include "storage/log/persister.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "paxos/wakeups.h"
+#include "paxos/base/wakeups.h"
 
 namespace paxos::storage::detail {
 

@@ -11,7 +11,7 @@
 #include <memory>
 #include <string>
 
-#include "paxos/threads.h"
+#include "paxos/base/threads.h"
 #include "storage/journal/journal_folder.h"
 #include "storage/worker.h"
 

@@ -22,7 +22,7 @@
 #include <memory>
 #include <string>
 
-#include "paxos/core/journal_records.h"
+#include "paxos/log/journal_records.h"
 #include "storage/anchor.h"
 #include "storage/files/durable_env.h"
 

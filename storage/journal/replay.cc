@@ -1,6 +1,6 @@
 #include "storage/journal/replay.h"
 
-#include "paxos/core/journal_gaps.h"
+#include "paxos/log/journal_gaps.h"
 #include "storage/adoption.h"
 #include "storage/files/replace_file.h"
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "paxos/core/journal_records.h"
+#include "paxos/log/journal_records.h"
 #include "storage/leveldb_storage.h"
 
 namespace paxos::storage::detail {
@@ -13,7 +13,7 @@ Status RefusalWithoutJournal();
 
 // Stores what the opened log lacks of `host.journal_share`, and frees the directory from the
 // journal. After a crash it can be repeated. [H1] With `options.heals` it goes on after lost
-// batches, as paxos/core/journal_gaps.h describes.
+// batches, as paxos/log/journal_gaps.h describes.
 Status ReplayShare(const StorageOptions& options, const HostParts& host,
                    LevelDbStorage::Parts& parts);
 

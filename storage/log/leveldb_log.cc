@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "paxos/check.h"
-#include "paxos/core/journal_gaps.h"
+#include "paxos/log/journal_gaps.h"
 #include "storage/files/disk_space.h"
 #include "storage/log/keys.h"
 #include "storage/log/leveldb_terms.h"

@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/core/log_state.h"
-#include "paxos/core/numbered_batch.h"
 #include "paxos/core/record.h"
+#include "paxos/log/log_state.h"
+#include "paxos/log/numbered_batch.h"
 #include "quorate/result.h"
 #include "storage/log/mending.h"
 #include "storage/seal.h"

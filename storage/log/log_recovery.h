@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/core/log_state.h"
 #include "paxos/core/record.h"
+#include "paxos/log/log_state.h"
 #include "quorate/result.h"
 #include "storage/seal.h"
 #include "storage/storage_options.h"

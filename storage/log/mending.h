@@ -20,7 +20,7 @@
 #include <string>
 #include <string_view>
 
-#include "paxos/core/log_state.h"
+#include "paxos/log/log_state.h"
 #include "quorate/result.h"
 #include "storage/files/file_system.h"
 

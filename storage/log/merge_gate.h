@@ -20,7 +20,7 @@
 #include <set>
 #include <string>
 
-#include "paxos/threads.h"
+#include "paxos/base/threads.h"
 #include "quorate/result.h"
 
 namespace paxos::storage::detail {

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "paxos/core/log_state.h"
+#include "paxos/log/log_state.h"
 #include "storage/files/durable_env.h"
 #include "storage/log/keys.h"
 #include "storage/log/mending.h"

@@ -21,7 +21,7 @@
 #include <string>
 #include <string_view>
 
-#include "paxos/snapshots/snapshot.h"
+#include "paxos/core/snapshot.h"
 #include "paxos/state_source.h"
 #include "quorate/result.h"
 #include "storage/files/file_system.h"

@@ -15,8 +15,8 @@
 #include <memory>
 #include <string>
 
-#include "paxos/frozen_state.h"
-#include "paxos/snapshots/snapshot.h"
+#include "paxos/base/frozen_state.h"
+#include "paxos/core/snapshot.h"
 #include "paxos/state_source.h"
 #include "quorate/result.h"
 #include "storage/files/file_system.h"

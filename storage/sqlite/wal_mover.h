@@ -15,7 +15,7 @@
 #include <system_error>
 #include <utility>
 
-#include "paxos/threads.h"
+#include "paxos/base/threads.h"
 #include "storage/sqlite/own_rows.h"
 
 namespace paxos::storage::detail {

@@ -2,8 +2,8 @@
 #include <filesystem>
 
 #include "lockservice/saved_state.h"
-#include "paxos/core/journal_gaps.h"
-#include "paxos/core/log_state.h"
+#include "paxos/log/journal_gaps.h"
+#include "paxos/log/log_state.h"
 #include "storage/anchor.h"
 #include "storage/identity.h"
 #include "storage/log/log_end.h"

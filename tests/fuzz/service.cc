@@ -5,13 +5,13 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "net/service/fleet/backup_list.h"
-#include "net/service/fleet/mismatches.h"
-#include "net/service/host/host_protocol.h"
-#include "net/service/server/server.h"
 #include "net/service/survey.h"
-#include "paxos/reasons.h"
+#include "paxos/core/reasons.h"
 #include "paxos/session/client.h"
+#include "service/fleet/backup_list.h"
+#include "service/fleet/mismatches.h"
+#include "service/group/group.h"
+#include "service/host/host_protocol.h"
 #include "storage/seal.h"
 #include "tests/fuzz/target.h"
 #include "tests/rig/free_ports.h"

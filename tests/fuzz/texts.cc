@@ -5,7 +5,7 @@
 #include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/guard/marks.h"
 #include "lockservice/lockctl/values/script.h"
-#include "net/address.h"
+#include "net/loop/address.h"
 #include "net/tls/authority.h"
 #include "net/tls/x509.h"
 #include "tests/fuzz/target.h"

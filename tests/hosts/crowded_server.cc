@@ -4,8 +4,8 @@
 //   crowded_server service|host DIRECTORY HTTP NAME SERVER...
 #include <iostream>
 
-#include "net/service/names.h"
 #include "quorate/host.h"
+#include "service/common/names.h"
 
 namespace {
 

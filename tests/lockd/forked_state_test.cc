@@ -1,5 +1,5 @@
 // A program of its own, since it runs with lockd's operators new and delete.
-#include "net/service/admin/forked_state.h"
+#include "service/group/forked_state.h"
 
 #include <gtest/gtest.h>
 #include <malloc.h>

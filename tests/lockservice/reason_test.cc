@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "lockservice/protocol.h"
-#include "net/peers/hello.h"
+#include "net/wire/hello.h"
 
 namespace lockservice::detail::reason_test {
 

@@ -1,4 +1,4 @@
-#include "net/address.h"
+#include "net/loop/address.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "net/client_budget.h"
+#include "net/streams/client_budget.h"
 
 #include <gtest/gtest.h>
 #include <sys/resource.h>

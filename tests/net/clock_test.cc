@@ -1,5 +1,5 @@
 // The machine's real clocks, after suspends that a time namespace shows (time_namespace.h).
-#include "net/clock.h"
+#include "net/loop/clock.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "net/clock_watch.h"
+#include "net/loop/clock_watch.h"
 
 #include <gtest/gtest.h>
 

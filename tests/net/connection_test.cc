@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "net/peers/hello.h"
+#include "net/wire/hello.h"
 #include "tests/net/loopback.h"
 
 namespace paxos::net::connection_test {

@@ -1,4 +1,4 @@
-#include "net/deputy.h"
+#include "net/loop/deputy.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "net/envelope_encoder.h"
+#include "net/peers/envelope_encoder.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "net/frame_batch.h"
+#include "net/wire/frame_batch.h"
 
 #include <gtest/gtest.h>
 

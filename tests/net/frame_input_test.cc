@@ -1,4 +1,4 @@
-#include "net/frame_input.h"
+#include "net/wire/frame_input.h"
 
 #include <gtest/gtest.h>
 

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "net/clients/port_protocol.h"
-#include "net/frame_batch.h"
-#include "net/peers/hello.h"
+#include "net/wire/frame_batch.h"
+#include "net/wire/hello.h"
 #include "paxos/core/message.h"
 #include "paxos/session/backups.h"
 #include "paxos/session/protocol.h"

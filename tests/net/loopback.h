@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "net/connection.h"
-#include "net/peers/greeting.h"
 #include "net/runtime.h"
+#include "net/wire/greeting.h"
 #include "paxos/codec/frame.h"
 
 namespace paxos::net {

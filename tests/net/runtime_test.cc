@@ -20,8 +20,8 @@
 #include <utility>
 #include <vector>
 
-#include "net/descriptors.h"
-#include "net/inbox.h"
+#include "net/loop/descriptors.h"
+#include "net/loop/inbox.h"
 #include "tests/net/loopback.h"
 
 namespace paxos::net::runtime_test {

@@ -1,4 +1,4 @@
-#include "net/server_connection.h"
+#include "net/clients/server_connection.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "net/shared_correction.h"
+#include "net/loop/shared_correction.h"
 
 #include <gtest/gtest.h>
 

@@ -1,10 +1,10 @@
-#include "net/shared_port.h"
+#include "net/wire/shared_port.h"
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "net/socket.h"
+#include "net/loop/socket.h"
 #include "tests/net/loopback.h"
 #include "tests/rig/free_ports.h"
 

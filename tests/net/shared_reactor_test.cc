@@ -1,4 +1,4 @@
-#include "net/shared_reactor.h"
+#include "net/loop/shared_reactor.h"
 
 #include <gtest/gtest.h>
 

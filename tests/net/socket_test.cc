@@ -1,4 +1,4 @@
-#include "net/socket.h"
+#include "net/loop/socket.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@
 #include <string>
 
 #include "net/listener.h"
-#include "net/stream.h"
+#include "net/streams/stream.h"
 #include "tests/net/loopback.h"
 
 namespace paxos::net::socket_test {

@@ -1,4 +1,4 @@
-#include "net/starting.h"
+#include "net/streams/starting.h"
 
 #include <gtest/gtest.h>
 

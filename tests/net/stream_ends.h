@@ -7,8 +7,8 @@
 #include <string>
 
 #include "net/runtime.h"
-#include "net/stream_port.h"
 #include "net/streams/socket_stream.h"
+#include "net/streams/stream_port.h"
 #include "tests/net/loopback.h"
 
 namespace paxos::net {

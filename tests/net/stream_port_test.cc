@@ -1,5 +1,5 @@
 // What a stream promises, with TLS and without.
-#include "net/stream_port.h"
+#include "net/streams/stream_port.h"
 
 #include <gtest/gtest.h>
 

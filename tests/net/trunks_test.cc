@@ -1,9 +1,9 @@
 // Trunks through a relay that goes silent.
-#include "net/trunk/trunks.h"
+#include "net/peers/trunks.h"
 
 #include <gtest/gtest.h>
 
-#include "net/shared_port.h"
+#include "net/wire/shared_port.h"
 #include "tests/net/relay.h"
 #include "tests/rig/free_ports.h"
 

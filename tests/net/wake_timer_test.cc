@@ -1,4 +1,4 @@
-#include "net/wake_timer.h"
+#include "net/loop/wake_timer.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include <deque>
 #include <filesystem>
 
-#include "net/clock.h"
+#include "net/loop/clock.h"
 
 namespace paxos::net::wake_timer_test {
 

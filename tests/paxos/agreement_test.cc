@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/base/random.h"
 #include "paxos/check.h"
-#include "paxos/random.h"
 #include "paxos/replica/replica.h"
 #include "tests/paxos/scenario_disk.h"
 

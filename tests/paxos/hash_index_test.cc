@@ -1,4 +1,4 @@
-#include "paxos/hash_index.h"
+#include "paxos/base/hash_index.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "paxos/health.h"
+#include "paxos/status/health.h"
 
 #include "tests/paxos/lone_replica.h"
 

@@ -1,4 +1,4 @@
-#include "paxos/kernel_clocks.h"
+#include "paxos/base/kernel_clocks.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "paxos/log_fill.h"
+#include "paxos/status/log_fill.h"
 
 #include <gtest/gtest.h>
 

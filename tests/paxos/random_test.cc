@@ -1,4 +1,4 @@
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "paxos/reasons.h"
+#include "paxos/core/reasons.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
-#include "paxos/reply_checks.h"
+#include "paxos/compare/reply_checks.h"
 
 #include <gtest/gtest.h>
 
-#include "paxos/reply_checks.h"
+#include "paxos/compare/reply_checks.h"
 #include "tests/paxos/values.h"
 
 namespace paxos::reply_checks_test {

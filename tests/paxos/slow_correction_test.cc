@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include "paxos/kernel_clocks.h"
-#include "paxos/random.h"
+#include "paxos/base/kernel_clocks.h"
+#include "paxos/base/random.h"
 
 namespace paxos::slow_correction_test {
 namespace {

@@ -1,4 +1,4 @@
-#include "paxos/status_fields.h"
+#include "paxos/status/status_fields.h"
 
 #include <gtest/gtest.h>
 

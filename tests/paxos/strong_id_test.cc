@@ -1,4 +1,4 @@
-#include "paxos/strong_id.h"
+#include "paxos/base/strong_id.h"
 
 #include <gtest/gtest.h>
 

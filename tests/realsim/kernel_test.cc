@@ -13,7 +13,7 @@
 #include <set>
 #include <thread>
 
-#include "net/socket.h"
+#include "net/loop/socket.h"
 #include "sim/real/os/socket.h"
 #include "storage/witness.h"
 #include "tests/realsim/scene.h"

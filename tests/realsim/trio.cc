@@ -11,7 +11,7 @@
 
 #include "lockservice/lockd/lockd.h"
 #include "net/clients/splice.h"
-#include "net/socket.h"
+#include "net/loop/socket.h"
 #include "quorate/service.h"
 #include "sim/real/os/socket.h"
 

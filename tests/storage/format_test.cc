@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "paxos/core/log_state.h"
 #include "paxos/core/record.h"
+#include "paxos/log/log_state.h"
 #include "storage/anchor.h"
 #include "storage/identity.h"
 #include "storage/log/keys.h"

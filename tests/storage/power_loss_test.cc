@@ -15,7 +15,7 @@
 #include <thread>
 #include <vector>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "storage/contract/contract.h"
 #include "storage/data_directory.h"
 #include "storage/memory_storage.h"

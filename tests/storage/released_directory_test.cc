@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/members/configurations.h"
+#include "paxos/core/configurations.h"
 #include "storage/contract/event_log.h"
 #include "storage/contract/owner_loop.h"
 #include "test_paths.h"

@@ -1,7 +1,7 @@
 // K4: what an SqliteState makes of damaged files, and of those that a crash leaves.
 #include <gtest/gtest.h>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "storage/contract/sync_watch.h"
 #include "storage/sqlite_state.h"
 #include "tests/storage/spoiling.h"

@@ -2,7 +2,7 @@
 // migrations are drawn (tests/seeds.h), and with_sqlite chooses the version of SQLite.
 #include <gtest/gtest.h>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "storage/sqlite_state.h"
 #include "tests/seeds.h"
 #include "tests/storage/temp_directory.h"

@@ -5,7 +5,7 @@
 
 #include <cstdlib>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "storage/sqlite_state.h"
 #include "tests/seeds.h"
 #include "tests/storage/temp_directory.h"

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "bench/lockbench/measurement.h"
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "tests/rig/load/watch.h"
 
 namespace bench {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "lockservice/doors/platform.h"
-#include "paxos/hash_index.h"
+#include "paxos/base/hash_index.h"
 
 namespace lockservice::doors {
 

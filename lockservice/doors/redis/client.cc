@@ -4,7 +4,7 @@
 
 #include "lockservice/access/demands.h"
 #include "lockservice/doors/redis/locks/outcome.h"
-#include "net/peers/news.h"
+#include "net/wire/news.h"
 
 namespace lockservice::doors::redis {
 

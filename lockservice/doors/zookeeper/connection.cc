@@ -8,7 +8,7 @@
 #include "lockservice/doors/leasing/padding.h"
 #include "lockservice/doors/zookeeper/four_letters.h"
 #include "lockservice/doors/zookeeper/reading.h"
-#include "net/peers/news.h"
+#include "net/wire/news.h"
 
 namespace lockservice::doors::zookeeper {
 namespace {

@@ -5,9 +5,9 @@
 #include "lockservice/lockctl/backup/stream.h"
 #include "lockservice/lockctl/members/roster.h"
 #include "lockservice/protocol.h"
-#include "net/address.h"
-#include "net/service/admin/download.h"
-#include "net/service/protocol.h"
+#include "net/loop/address.h"
+#include "service/common/protocol.h"
+#include "service/tools/download.h"
 
 namespace lockservice {
 

@@ -6,9 +6,9 @@
 
 #include "lockservice/lockctl/lockctl.h"
 #include "net/runtime.h"
-#include "net/service/admin/download.h"
-#include "paxos/snapshots/snapshot.h"
+#include "paxos/core/snapshot.h"
 #include "quorate/result.h"
+#include "service/tools/download.h"
 
 namespace lockservice {
 

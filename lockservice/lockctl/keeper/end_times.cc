@@ -7,7 +7,7 @@
 #include <new>
 #include <system_error>
 
-#include "net/clock.h"
+#include "net/loop/clock.h"
 
 namespace lockservice {
 

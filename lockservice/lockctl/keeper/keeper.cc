@@ -20,7 +20,7 @@
 #include "lockservice/lockctl/keeper/family.h"
 #include "lockservice/lockctl/keeper/terminal.h"
 #include "lockservice/lockctl/keeper/title.h"
-#include "net/clock.h"
+#include "net/loop/clock.h"
 
 namespace lockservice {
 namespace {

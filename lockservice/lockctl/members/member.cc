@@ -8,7 +8,7 @@
 #include "lockservice/lockctl/members/report.h"
 #include "lockservice/lockctl/members/roster.h"
 #include "lockservice/member_rules.h"
-#include "net/address.h"
+#include "net/loop/address.h"
 
 namespace lockservice {
 namespace {

@@ -11,8 +11,8 @@
 #include "lockservice/client/deadline_io.h"
 #include "lockservice/lockctl/inspect/lock_report.h"
 #include "lockservice/lockctl/signals.h"
-#include "net/service/program/program.h"
-#include "paxos/threads.h"
+#include "paxos/base/threads.h"
+#include "service/program/program.h"
 
 namespace lockservice {
 namespace {

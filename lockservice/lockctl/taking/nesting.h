@@ -7,7 +7,7 @@
 
 #include <string>
 
-#include "paxos/session/id.h"
+#include "paxos/base/session_id.h"
 
 namespace lockservice {
 

@@ -16,7 +16,7 @@
 #include "lockservice/lockd/dev/server_process.h"
 #include "lockservice/lockd/dev/welcome.h"
 #include "lockservice/lockd/lockd.h"
-#include "net/service/program/program.h"
+#include "service/program/program.h"
 
 namespace lockservice::dev {
 namespace {

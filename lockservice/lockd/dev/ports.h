@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "lockservice/lockd/lockd.h"
-#include "net/address.h"
+#include "net/loop/address.h"
 #include "quorate/result.h"
 
 namespace lockservice::dev {

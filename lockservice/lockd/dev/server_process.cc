@@ -13,7 +13,7 @@
 #include <fstream>
 #include <string_view>
 
-#include "net/service/program/exit_code.h"
+#include "service/program/exit_code.h"
 
 namespace lockservice::dev {
 namespace {

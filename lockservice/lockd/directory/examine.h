@@ -7,8 +7,8 @@
 
 #include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/cluster_file/join_file.h"
-#include "net/service/admin/stored_state.h"
 #include "paxos/verdict.h"
+#include "service/tools/stored_state.h"
 
 namespace lockservice {
 

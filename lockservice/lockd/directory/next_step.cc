@@ -8,8 +8,8 @@
 #include "lockservice/lockd/members/contact.h"
 #include "lockservice/lockd/members/join_plan.h"
 #include "lockservice/lockd/members/listing.h"
-#include "net/service/admin/fork_note.h"
-#include "paxos/health.h"
+#include "paxos/status/health.h"
+#include "service/files/fork_note.h"
 
 namespace lockservice {
 

@@ -9,9 +9,9 @@
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/objects/lock_table.h"
 #include "lockservice/saved_state.h"
-#include "net/service/admin/salvage_newest.h"
-#include "net/service/program/program.h"
 #include "paxos/session/table.h"
+#include "service/program/program.h"
+#include "service/tools/salvage_newest.h"
 
 namespace lockservice {
 

@@ -8,7 +8,7 @@
 #include <system_error>
 
 #include "net/runtime.h"
-#include "net/service/program/program.h"
+#include "service/program/program.h"
 #include "storage/anchor.h"
 #include "storage/files/file_system.h"
 #include "storage/files/replace_file.h"

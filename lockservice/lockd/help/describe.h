@@ -6,8 +6,8 @@
 #include <string>
 
 #include "cli/description.h"
-#include "net/service/program/roff.h"
 #include "quorate/version.h"
+#include "service/program/roff.h"
 
 namespace lockservice {
 

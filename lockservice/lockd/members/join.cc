@@ -18,8 +18,8 @@
 #include "lockservice/lockd/members/join_directory.h"
 #include "lockservice/lockd/members/join_plan.h"
 #include "lockservice/lockd/members/listing.h"
-#include "net/service/program/program.h"
 #include "net/tls/early_certificate.h"
+#include "service/program/program.h"
 #include "storage/files/file_system.h"
 
 namespace lockservice {

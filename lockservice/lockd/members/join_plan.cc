@@ -12,9 +12,9 @@
 #include "lockservice/lockd/members/listing.h"
 #include "lockservice/lockd/new_disk.h"
 #include "lockservice/lockd/run_plan.h"
-#include "net/service/program/program.h"
-#include "net/socket.h"
+#include "net/loop/socket.h"
 #include "net/tls/tls.h"
+#include "service/program/program.h"
 
 namespace lockservice {
 

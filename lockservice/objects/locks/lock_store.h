@@ -21,7 +21,7 @@
 #include "lockservice/objects/locks/contenders.h"
 #include "lockservice/objects/locks/lock_state.h"
 #include "lockservice/objects/locks/origin_set.h"
-#include "paxos/hash_index.h"
+#include "paxos/base/hash_index.h"
 #include "paxos/session/state_machine.h"
 
 namespace lockservice::detail {

@@ -11,7 +11,7 @@
 #include <map>
 
 #include "lockservice/objects/origin.h"
-#include "paxos/session/id.h"
+#include "paxos/base/session_id.h"
 
 namespace lockservice::detail {
 

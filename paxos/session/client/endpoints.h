@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "paxos/time.h"
 
 namespace paxos {

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "paxos/session/client/options.h"
 #include "paxos/session/client/pending_calls.h"
 

@@ -21,8 +21,8 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/base/stack.h"
 #include "paxos/snapshots/save_purpose.h"
-#include "paxos/stack.h"
 #include "paxos/state_source.h"
 #include "paxos/typed/state/layout.h"
 #include "paxos/typed/state/tracking.h"

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "lockservice/objects/lease.h"
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "sim/locks/doors/wires.h"
 
 namespace paxos::sim {

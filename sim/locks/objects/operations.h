@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "lockservice/objects/query.h"
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "sim/locks/spec/locks.h"
 
 namespace paxos::sim {

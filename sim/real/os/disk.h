@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "sim/world/true_time.h"
 
 namespace paxos::sim::os {

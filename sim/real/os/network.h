@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "sim/world/true_time.h"
 
 namespace paxos::sim::os {

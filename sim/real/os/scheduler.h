@@ -9,7 +9,7 @@
 #include <functional>
 #include <vector>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "sim/real/os/machine.h"
 #include "sim/world/event_queue.h"
 

@@ -13,7 +13,7 @@ add_executable(fetch fetch.cc)
 target_link_libraries(fetch PRIVATE quorate::paxos)
 add_test(NAME fetch COMMAND fetch)
 
-set(examples ${quorate_SOURCE_DIR}/net/service/examples)
+set(examples ${quorate_SOURCE_DIR}/examples)
 add_executable(store ${examples}/store/main.cc)
 target_link_libraries(store PRIVATE quorate::service)
 add_executable(tour ${examples}/tour.cc)

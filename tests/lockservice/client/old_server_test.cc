@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "lockservice/client/client_io.h"
-#include "net/clock.h"
 #include "net/listener.h"
+#include "net/loop/clock.h"
 
 namespace lockservice::client_old_server_test {
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "net/stream.h"
+#include "net/streams/stream.h"
 
 namespace lockservice::doors {
 

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "paxos/members/genesis.h"
+#include "paxos/core/genesis.h"
 #include "storage/data_directory.h"
 #include "tests/storage/temp_directory.h"
 

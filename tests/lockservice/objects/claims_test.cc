@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "tests/lockservice/objects/keys_fixture.h"
 
 namespace lockservice::objects_claims_test {

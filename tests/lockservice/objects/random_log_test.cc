@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "sim/locks/spec/limits.h"
 #include "sim/locks/spec/reads.h"
 #include "tests/lockservice/objects/lock_log.h"

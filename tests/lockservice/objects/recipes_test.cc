@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "tests/lockservice/objects/lock_log.h"
 
 namespace lockservice::objects_recipes_test {

@@ -11,8 +11,8 @@
 
 #include "lockservice/client/session_io.h"
 #include "lockservice/protocol.h"
-#include "net/frame_input.h"
-#include "net/peers/hello.h"
+#include "net/wire/frame_input.h"
+#include "net/wire/hello.h"
 #include "tests/lockservice/server/own_server.h"
 
 namespace lockservice::server_slow_client_test {

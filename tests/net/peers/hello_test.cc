@@ -1,4 +1,4 @@
-#include "net/peers/hello.h"
+#include "net/wire/hello.h"
 
 #include <gtest/gtest.h>
 

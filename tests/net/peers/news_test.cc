@@ -1,4 +1,4 @@
-#include "net/peers/news.h"
+#include "net/wire/news.h"
 
 #include <gtest/gtest.h>
 

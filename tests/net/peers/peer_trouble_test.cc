@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "net/peers/hello.h"
-#include "net/socket.h"
+#include "net/loop/socket.h"
 #include "net/tcp_transport.h"
+#include "net/wire/hello.h"
 #include "tests/net/loopback.h"
 
 namespace paxos::net::peers_peer_trouble_test {

@@ -1,7 +1,7 @@
 #include <fstream>
 
-#include "net/service/names.h"
 #include "quorate/admin.h"
+#include "service/common/names.h"
 #include "tests/net/service/fleet.h"
 
 namespace paxos::service::admin_client_test {

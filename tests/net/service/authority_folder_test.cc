@@ -1,4 +1,4 @@
-#include "net/service/admin/authority_folder.h"
+#include "service/files/authority_folder.h"
 
 #include <gtest/gtest.h>
 

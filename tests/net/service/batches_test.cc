@@ -1,7 +1,7 @@
 #include <future>
 #include <set>
 
-#include "net/service/client/caller.h"
+#include "service/client/caller.h"
 #include "tests/net/server_without_batches.h"
 #include "tests/net/service/cluster.h"
 

@@ -1,8 +1,8 @@
-#include "net/service/client/call_errors.h"
+#include "service/client/call_errors.h"
 
 #include <gtest/gtest.h>
 
-#include "net/clock.h"
+#include "net/loop/clock.h"
 
 namespace paxos::service::call_errors_test {
 

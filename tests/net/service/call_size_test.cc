@@ -1,4 +1,4 @@
-#include "net/service/server/tuning.h"
+#include "service/group/tuning.h"
 #include "tests/net/service/cluster.h"
 
 namespace paxos::service::call_size_test {

@@ -1,11 +1,11 @@
 // What the examples wrote when their formats were new, and in each release from 0.3 on.
-#include "net/service/admin/state_facts.h"
-#include "net/service/examples/jobs/jobs.h"
-#include "net/service/examples/store/store.h"
+#include "examples/jobs/jobs.h"
+#include "examples/store/store.h"
 #include "quorate/admin.h"
 #include "quorate/client.h"
 #include "quorate/host.h"
 #include "quorate/typed.h"
+#include "service/tools/state_facts.h"
 #include "test_paths.h"
 #include "tests/net/service/cluster.h"
 

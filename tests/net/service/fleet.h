@@ -4,9 +4,9 @@
 #include <numeric>
 #include <set>
 
-#include "net/service/fleet/host_link.h"
 #include "net/tls/tls.h"
 #include "quorate/admin.h"
+#include "service/host/host_link.h"
 #include "tests/net/service/hosts.h"
 
 namespace paxos::service {

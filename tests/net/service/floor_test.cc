@@ -2,9 +2,9 @@
 #include <future>
 
 #include "net/listener.h"
-#include "net/service/names.h"
-#include "net/service/protocol.h"
-#include "net/service/server/setup.h"
+#include "service/common/names.h"
+#include "service/common/protocol.h"
+#include "service/files/setup.h"
 #include "tests/net/service/fleet.h"
 
 namespace paxos::service::floor_test {

@@ -9,9 +9,9 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "net/service/program/error_lines.h"
 #include "quorate/admin.h"
 #include "quorate/host.h"
+#include "service/program/error_lines.h"
 #include "tests/net/service/cluster.h"
 
 namespace paxos::service::guest_test {

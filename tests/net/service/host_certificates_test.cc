@@ -1,7 +1,7 @@
-#include "net/service/server/setup.h"
 #include "net/tls/certified.h"
 #include "quorate/admin.h"
 #include "quorate/host.h"
+#include "service/files/setup.h"
 #include "storage/seal.h"
 #include "tests/net/service/hosts.h"
 

@@ -9,8 +9,8 @@
 #include <future>
 
 #include "net/service/certificates.h"
-#include "net/service/names.h"
 #include "quorate/admin.h"
+#include "service/common/names.h"
 #include "tests/net/service/hosts.h"
 
 namespace paxos::service::host_test {

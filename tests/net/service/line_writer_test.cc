@@ -1,4 +1,4 @@
-#include "net/service/program/line_writer.h"
+#include "service/program/line_writer.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 #include <arpa/inet.h>
 #include <unistd.h>
 
-#include "net/service/host/group_metrics.h"
+#include "service/host/group_metrics.h"
 #include "tests/net/service/fleet.h"
 
 namespace paxos::service::monitor_test {

@@ -1,6 +1,6 @@
-#include "net/service/client/near_port.h"
+#include "service/client/near_port.h"
 
-#include "net/service/protocol.h"
+#include "service/common/protocol.h"
 #include "tests/net/service/cluster.h"
 
 namespace paxos::service::near_port_test {

@@ -1,5 +1,5 @@
 // The rule by which a restore chooses among the states that are left.
-#include "net/service/admin/newest_state.h"
+#include "service/tools/newest_state.h"
 
 #include <gtest/gtest.h>
 

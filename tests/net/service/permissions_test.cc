@@ -4,8 +4,8 @@
 
 #include "net/peers/dial.h"
 #include "net/runtime.h"
-#include "net/service/names.h"
-#include "net/service/protocol.h"
+#include "service/common/names.h"
+#include "service/common/protocol.h"
 #include "tests/net/service/fleet.h"
 
 namespace paxos::service::permissions_test {

@@ -1,10 +1,10 @@
-#include "net/service/fleet/plans.h"
+#include "service/fleet/plans.h"
 
 #include <gtest/gtest.h>
 
-#include "net/service/fleet/creation_plan.h"
-#include "net/service/fleet/mismatches.h"
-#include "paxos/random.h"
+#include "paxos/base/random.h"
+#include "service/fleet/creation_plan.h"
+#include "service/fleet/mismatches.h"
 
 namespace paxos::service::plans_test {
 namespace {

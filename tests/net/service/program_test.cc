@@ -1,5 +1,5 @@
 // How a program ends whose last words nobody reads.
-#include "net/service/program/program.h"
+#include "service/program/program.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

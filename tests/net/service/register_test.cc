@@ -1,11 +1,11 @@
-#include "net/service/fleet/register.h"
+#include "service/files/register.h"
 
 #include <gtest/gtest.h>
 
-#include "net/service/epoch.h"
-#include "net/service/host/host_claims.h"
-#include "net/service/names.h"
-#include "paxos/random.h"
+#include "paxos/base/random.h"
+#include "service/common/epoch.h"
+#include "service/common/names.h"
+#include "service/host/host_claims.h"
 
 namespace paxos::service::detail::register_test {
 namespace {

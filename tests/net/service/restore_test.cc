@@ -2,12 +2,12 @@
 #include <fstream>
 #include <future>
 
-#include "net/service/fleet/backup_list.h"
-#include "net/service/fleet/claims.h"
-#include "net/service/names.h"
-#include "net/service/protocol.h"
 #include "quorate/admin.h"
 #include "quorate/host.h"
+#include "service/common/names.h"
+#include "service/common/protocol.h"
+#include "service/fleet/backup_list.h"
+#include "service/fleet/claims.h"
 #include "storage/files/file_system.h"
 #include "storage/seal.h"
 #include "test_paths.h"

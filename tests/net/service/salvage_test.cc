@@ -1,6 +1,6 @@
-#include "net/service/admin/scratch_copy.h"
 #include "quorate/admin.h"
 #include "quorate/host.h"
+#include "service/tools/scratch_copy.h"
 #include "storage/data_directory.h"
 #include "tests/net/service/cluster.h"
 #include "tests/net/service/notebooks.h"

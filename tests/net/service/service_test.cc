@@ -4,8 +4,8 @@
 #include <set>
 
 #include "net/service/certificates.h"
-#include "net/service/names.h"
 #include "net/tls/authority.h"
+#include "service/common/names.h"
 #include "storage/data_directory.h"
 #include "storage/files/replace_file.h"
 #include "storage/witness.h"

@@ -5,8 +5,8 @@
 #include <filesystem>
 
 #include "net/service/certificates.h"
-#include "net/service/names.h"
 #include "net/tls/authority.h"
+#include "service/common/names.h"
 #include "storage/data_directory.h"
 #include "storage/files/replace_file.h"
 #include "tests/net/service/cluster.h"

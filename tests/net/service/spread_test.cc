@@ -1,4 +1,4 @@
-#include "net/service/host/spread.h"
+#include "service/host/spread.h"
 
 #include <gtest/gtest.h>
 

@@ -1,12 +1,12 @@
 // What a server tells of itself, and whether that is true.
 #include <fstream>
 
-#include "net/client_budget.h"
-#include "net/service/admin/authority_folder.h"
-#include "net/service/server/setup.h"
+#include "net/streams/client_budget.h"
 #include "net/streams/listening_socket.h"
-#include "paxos/status_fields.h"
+#include "paxos/status/status_fields.h"
 #include "quorate/admin.h"
+#include "service/files/authority_folder.h"
+#include "service/files/setup.h"
 #include "tests/net/service/hosts.h"
 
 namespace paxos::service::status_test {

@@ -2,14 +2,14 @@
 // cluster with the same name.
 #include <atomic>
 
+#include "net/clients/server_connection.h"
 #include "net/runtime.h"
-#include "net/server_connection.h"
 #include "net/service/certificates.h"
-#include "net/service/protocol.h"
 #include "net/tls/tls.h"
 #include "paxos/session/numbering.h"
 #include "quorate/admin.h"
 #include "quorate/client.h"
+#include "service/common/protocol.h"
 #include "tests/net/service/desk.h"
 
 namespace paxos::service::strangers_test {

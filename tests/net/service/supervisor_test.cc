@@ -1,5 +1,5 @@
-#include "net/service/server/admission.h"
 #include "quorate/admin.h"
+#include "service/group/admission.h"
 #include "tests/net/service/fleet.h"
 
 namespace paxos::service::supervisor_test {

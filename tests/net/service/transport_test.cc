@@ -3,9 +3,9 @@
 
 #include <atomic>
 
-#include "net/service/examples/transport/unix_transport.h"
-#include "net/socket.h"
-#include "net/starting.h"
+#include "examples/transport/unix_transport.h"
+#include "net/loop/socket.h"
+#include "net/streams/starting.h"
 #include "quorate/admin.h"
 #include "tests/net/service/cluster.h"
 

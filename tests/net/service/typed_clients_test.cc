@@ -1,8 +1,8 @@
 // Typed clients meet servers of another version of their program [U3].
 #include "paxos/dispatch/typed_clients.h"
 
-#include "net/service/client/shapes_announcer.h"
 #include "quorate/typed.h"
+#include "service/client/shapes_announcer.h"
 #include "tests/net/service/cluster.h"
 
 namespace paxos::service::typed_clients_test {

@@ -1,10 +1,10 @@
 // A server's directory, and its peers, meet another program.
 #include <fstream>
 
-#include "net/service/server/history.h"
 #include "paxos/typed/machine.h"
 #include "quorate/admin.h"
 #include "quorate/typed.h"
+#include "service/files/history.h"
 #include "storage/sqlite_state.h"
 #include "tests/net/service/cluster.h"
 

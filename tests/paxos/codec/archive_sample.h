@@ -13,8 +13,8 @@
 #include <variant>
 #include <vector>
 
+#include "paxos/base/strong_id.h"
 #include "paxos/codec/archive.h"
-#include "paxos/strong_id.h"
 
 // A type that holds one of everything an archive can write, for the tests of the archives.
 namespace paxos::sample {

@@ -5,7 +5,7 @@
 #include <initializer_list>
 #include <string>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "tests/paxos/codec/archive_sample.h"
 
 // Bytes that no writer of ours wrote.

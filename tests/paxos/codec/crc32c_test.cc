@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 
 namespace paxos::codec_crc32c_test {
 namespace {

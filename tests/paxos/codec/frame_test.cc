@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 
 namespace paxos::codec_frame_test {
 namespace {

@@ -1,6 +1,6 @@
 #include "paxos/dispatch/dispatcher.h"
 
-#include "paxos/reasons.h"
+#include "paxos/core/reasons.h"
 #include "tests/paxos/session/lone_server.h"
 
 namespace paxos::service::detail::dispatcher_test {

@@ -1,10 +1,10 @@
-#include "paxos/members/configurations.h"
+#include "paxos/core/configurations.h"
 
 #include <gtest/gtest.h>
 
 #include "paxos/core/learner.h"
 #include "paxos/core/message.h"
-#include "paxos/snapshots/snapshot.h"
+#include "paxos/core/snapshot.h"
 #include "tests/paxos/members/listing.h"
 
 namespace paxos::members_configurations_test {

@@ -1,4 +1,4 @@
-#include "paxos/members/genesis.h"
+#include "paxos/core/genesis.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 
 namespace paxos::ascending_map_test {
 namespace {

@@ -1,7 +1,7 @@
 // A service on both halves of sessions, whole in this file: three servers keep a counter, and a
 // client adds to it exactly once per call, whatever breaks. To write a service of your own, begin
 // with a copy of Counter and CounterServer. Then put a disk, sockets and a clock where the test has
-// Host and CounterTest; tests/embed/embed.cc shows the disk and the links between servers.
+// Host and CounterTest; examples/embed.cc shows the disk and the links between servers.
 #include <gtest/gtest.h>
 
 #include <chrono>

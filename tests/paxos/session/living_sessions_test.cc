@@ -4,7 +4,7 @@
 
 #include <deque>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "quorate/machine.h"
 
 namespace paxos::living_sessions_test {

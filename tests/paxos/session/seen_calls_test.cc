@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "paxos/base/random.h"
 #include "paxos/codec/archive.h"
-#include "paxos/random.h"
 
 namespace paxos::seen_calls_test {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 
 namespace paxos::session_small_set_test {
 namespace {

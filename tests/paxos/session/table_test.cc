@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "quorate/machine.h"
 #include "tests/paxos/parking.h"
 

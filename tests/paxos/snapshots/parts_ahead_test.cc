@@ -1,4 +1,4 @@
-#include "paxos/snapshots/parts_ahead.h"
+#include "paxos/catch_up/parts_ahead.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "paxos/snapshots/snapshot_pull.h"
+#include "paxos/catch_up/snapshot_pull.h"
 
 #include <gtest/gtest.h>
 

@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <unordered_set>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "paxos/time.h"
 #include "paxos/types.h"
 

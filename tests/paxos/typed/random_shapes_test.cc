@@ -11,7 +11,7 @@
 #include <map>
 #include <set>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "paxos/typed/machine.h"
 #include "tests/seeds.h"
 

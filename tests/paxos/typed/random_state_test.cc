@@ -7,7 +7,7 @@
 #include <boost/serialization/forward_list.hpp>
 #include <cmath>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "paxos/typed/machine.h"
 #include "tests/seeds.h"
 

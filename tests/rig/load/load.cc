@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "paxos/base/random.h"
 #include "paxos/codec/text_writer.h"
-#include "paxos/random.h"
 
 namespace rig {
 

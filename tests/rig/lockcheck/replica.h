@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/snapshots/snapshot.h"
+#include "paxos/core/snapshot.h"
 #include "paxos/types.h"
 #include "quorate/result.h"
 

@@ -11,8 +11,8 @@
 #include <sstream>
 #include <utility>
 
-#include "net/service/program/line_writer.h"
-#include "paxos/random.h"
+#include "paxos/base/random.h"
+#include "service/program/line_writer.h"
 #include "tests/rig/load/load.h"
 #include "tests/rig/load/watch.h"
 #include "tests/rig/nemesis/history.h"

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/peers/hello.h"
+#include "net/wire/hello.h"
 #include "paxos/codec/frame.h"
 
 namespace rig {

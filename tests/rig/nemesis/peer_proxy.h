@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "net/address.h"
+#include "net/loop/address.h"
 #include "net/runtime.h"
 #include "paxos/types.h"
 #include "quorate/result.h"

@@ -5,7 +5,7 @@
 #include <deque>
 #include <map>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 
 namespace paxos::sim {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <functional>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "tests/sim/judges/history_maker.h"
 
 namespace paxos::sim {

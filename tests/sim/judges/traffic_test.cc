@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "paxos/liveness/fetcher.h"
+#include "paxos/catch_up/fetcher.h"
 #include "sim/judges/violation.h"
 
 namespace paxos::sim::judges_traffic_test {

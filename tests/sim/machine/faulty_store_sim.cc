@@ -1,6 +1,6 @@
 // The example's simulate.cc as it stands, but with a planted bug in its store: a compare-and-swap
 // also succeeds if the value is greater than the expected one.
-#include "net/service/examples/store/store.h"
+#include "examples/store/store.h"
 
 struct FaultyStore : Store {
   bool Apply(Write write) {
@@ -9,5 +9,5 @@ struct FaultyStore : Store {
   }
 };
 
-#define Store FaultyStore                          // NOLINT: the example stays as users get it
-#include "net/service/examples/store/simulate.cc"  // NOLINT
+#define Store FaultyStore              // NOLINT: the example stays as users get it
+#include "examples/store/simulate.cc"  // NOLINT

@@ -1,4 +1,4 @@
-// The commands, for a state machine that the library does not know: the bank of sim/examples, with
+// The commands, for a state machine that the library does not know: the bank of examples, with
 // its planted bug.
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 
 namespace paxos::sim::world_clock_test {
 namespace {

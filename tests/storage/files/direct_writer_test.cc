@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "storage/files/durable_file.h"
 
 namespace paxos::storage::files_direct_writer_test {

@@ -3,7 +3,7 @@
 
 #include "lockservice/doors/http/api/calls.h"
 #include "lockservice/doors/http/json_object.h"
-#include "net/service/admin/metrics.h"
+#include "service/monitor/metrics.h"
 
 namespace lockservice::doors::http {
 namespace {

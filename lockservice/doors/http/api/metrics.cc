@@ -1,5 +1,5 @@
 // The metrics, in Prometheus' text format. No label has a name of a lock or of a user.
-#include "net/service/admin/metrics.h"
+#include "service/monitor/metrics.h"
 
 #include <array>
 

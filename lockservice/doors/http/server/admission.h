@@ -10,7 +10,7 @@
 #include <string>
 
 #include "lockservice/doors/http/exchange.h"
-#include "net/stream.h"
+#include "net/streams/stream.h"
 
 namespace lockservice::doors::http {
 

@@ -15,7 +15,7 @@
 
 #include "lockservice/doors/http/message.h"
 #include "lockservice/doors/http/server/buffers.h"
-#include "net/stream.h"
+#include "net/streams/stream.h"
 
 struct nghttp2_session;
 

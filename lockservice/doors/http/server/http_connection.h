@@ -10,7 +10,7 @@
 
 #include "lockservice/doors/http/server/grpc_session.h"
 #include "lockservice/doors/http/server/open_exchange.h"
-#include "net/stream.h"
+#include "net/streams/stream.h"
 
 namespace lockservice::doors::http {
 

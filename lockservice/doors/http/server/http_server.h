@@ -10,7 +10,7 @@
 
 #include "lockservice/doors/http/exchange.h"
 #include "lockservice/doors/http/server/buffers.h"
-#include "net/stream.h"
+#include "net/streams/stream.h"
 
 namespace lockservice::doors::http {
 

@@ -16,7 +16,7 @@
 
 #include "lockservice/doors/door.h"
 #include "lockservice/doors/redis/wire/resp_parser.h"
-#include "net/address.h"
+#include "net/loop/address.h"
 
 namespace lockservice::doors::redis {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 #include "tests/rig/cluster.h"
 #include "tests/rig/load/watch.h"
 #include "tests/rig/nemesis/members/scenario.h"

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "paxos/random.h"
+#include "paxos/base/random.h"
 
 namespace rig {
 

@@ -1,0 +1,189 @@
+#include "net/loop/shared_reactor.h"
+
+#include <algorithm>
+#include <chrono>
+#include <limits>
+#include <thread>
+#include <utility>
+
+#include "net/loop/loop.h"
+#include "net/loop/reactor.h"
+#include "paxos/base/wakeups.h"
+#include "paxos/check.h"
+
+namespace paxos::net::detail {
+namespace {
+
+using paxos::detail::GatheredWakeups;
+using paxos::detail::MutexLock;
+using Stopwatch = std::chrono::steady_clock;
+
+// From this length on, two switches of threads hardly add to a piece of work.
+constexpr Duration kQuickWork = std::chrono::milliseconds{1};
+constexpr Duration kSlowDebt = std::chrono::milliseconds{50};
+constexpr Duration kDebtMax = std::chrono::seconds{1};
+// What turns may take of a pass, and errands too. Then the trunks are served again.
+constexpr Duration kShareOfPass = std::chrono::milliseconds{5};
+constexpr int kHandlersPerPassMax = 1024;
+
+struct Registration final : boost::asio::io_context::service {
+  explicit Registration(boost::asio::io_context& io) : service(io) {}
+  static inline boost::asio::io_context::id id;
+  SharedReactor* reactor = nullptr;
+};
+
+// `of_all` is null if the tenant is known to be slow.
+template <class Work>
+void RunTimed(Slowness& slowness, Slowness* of_all, const Work& work) {
+  const Stopwatch::time_point begin = Stopwatch::now();
+  work();
+  const Duration took = Stopwatch::now() - begin;
+  slowness.OnWork(took);
+  if (of_all != nullptr) of_all->OnWork(std::min(took, kSlowDebt / 2));
+}
+
+}  // namespace
+
+void Slowness::OnWork(Duration took) {
+  const Duration debt = debt_.load(std::memory_order_relaxed) + took - kQuickWork;
+  debt_.store(std::clamp(debt, Duration{}, kDebtMax), std::memory_order_relaxed);
+}
+
+bool Slowness::is_slow() const { return debt_.load(std::memory_order_relaxed) > kSlowDebt; }
+
+void Tenant::AfterErrands(std::function<void()> then) {
+  MutexLock lock(mutex_);
+  if (open_errands_ > 0) return after_errands_.swap(then);
+  lock.unlock();
+  then();
+}
+
+void Tenant::OnErrandAdded() {
+  const MutexLock lock(mutex_);
+  ++open_errands_;
+}
+
+void Tenant::OnErrandOver() {
+  MutexLock lock(mutex_);
+  if (--open_errands_ > 0 || !after_errands_) return;
+  const std::function<void()> then = std::exchange(after_errands_, nullptr);
+  lock.unlock();
+  then();
+}
+
+// The standby may begin a pass while the reactor's own thread is in the middle of one.
+class SharedReactor::Passes final : private Reactor::Turns {
+ public:
+  Passes(Pool turn_pool, Duration patience)
+      : turn_pool_(std::move(turn_pool)), reactor_(*this, patience) {
+    reactor_.StartStandby();
+    thread_ = paxos::detail::StartThread("q-reactor", [this] { Run(); });
+  }
+  ~Passes() override {
+    is_stopped_ = true;
+    preferred().Wake();
+    thread_.join();
+    preferred().Clear();
+  }
+
+  [[nodiscard]] boost::asio::io_context& io() { return reactor_.io(); }
+
+  void AddTurn(std::shared_ptr<Tenant> tenant) {
+    if (tenant->is_preferred_)
+      return preferred().Post([tenant = std::move(tenant)] { tenant->RunTurn(); });
+    turns_.Post([this, tenant = std::move(tenant)] {
+      Place(tenant->turns_, turn_pool_, [tenant] { tenant->RunTurn(); });
+    });
+    preferred().Wake();
+  }
+
+  void AddErrand(std::shared_ptr<Tenant> tenant, std::function<void()> work) {
+    PAXOS_CHECK("RUNTIME", tenant->errand_pool_ != nullptr);
+    tenant->OnErrandAdded();
+    errands_.Post([this, tenant = std::move(tenant), work = std::move(work)]() mutable {
+      Place(tenant->errands_, tenant->errand_pool_, [tenant, work = std::move(work)] {
+        work();
+        tenant->OnErrandOver();
+      });
+    });
+    preferred().Wake();
+  }
+
+ private:
+  Inbox& preferred() { return *reactor_.inbox(); }
+
+  void Run() {
+    LoopThreadMark() = true;
+    GatheredWakeups wakeups;
+    wakeups_ = &wakeups;
+    while (!is_stopped_) reactor_.Step();
+  }
+
+  // `work` owns `slowness`.
+  template <class Work>
+  void Place(Slowness& slowness, const Pool& pool, Work work) {
+    const bool is_slow = slowness.is_slow();
+    if (!is_slow && !of_all_->is_slow() && !reactor_.is_held_up())
+      return reactor_.RunWithStandby([&] { RunTimed(slowness, of_all_.get(), work); });
+    pool([&slowness, of_all = is_slow ? nullptr : of_all_, work = std::move(work)] {
+      LoopThreadMark() = true;
+      RunTimed(slowness, of_all.get(), work);
+    });
+  }
+
+  bool PrepareToSleep() noexcept override {
+    reactor_.is_held_up() ? wakeups_->SendAndPause() : wakeups_->Send();
+    preferred().GoToSleep();
+    return preferred().IsEmpty() && turns_.IsEmpty() && errands_.IsEmpty() && !is_stopped_;
+  }
+
+  void RunTurn() noexcept override {
+    for (int i = 0; i < kHandlersPerPassMax && io().poll_one() > 0;) ++i;
+    preferred().Run(std::numeric_limits<std::size_t>::max());
+    RunShareOf(turns_);
+    RunShareOf(errands_);
+  }
+
+  // In the order of their coming, so many groups take the same step in a row. To follow one group
+  // through its steps keeps its data in the cache, but not the code, and is no quicker.
+  static void RunShareOf(Inbox& queue) {
+    const Stopwatch::time_point end = Stopwatch::now() + kShareOfPass;
+    while (!queue.IsEmpty() && Stopwatch::now() < end) queue.Run(1);
+  }
+
+  [[nodiscard]] bool is_stopped() const override { return is_stopped_; }
+
+  const Pool turn_pool_;
+  // Many tenants may each be a little slow once, as when each writes a line to a slow log.
+  const std::shared_ptr<Slowness> of_all_ = std::make_shared<Slowness>();
+  std::atomic<bool> is_stopped_ = false;
+  Reactor reactor_;
+  // Only preferred() wakes the reactor.
+  Inbox turns_{[] {}};
+  Inbox errands_{[] {}};
+  GatheredWakeups* wakeups_ = nullptr;
+  std::jthread thread_;
+};
+
+SharedReactor::SharedReactor(Pool turn_pool, Duration patience)
+    : passes_(WithStandardErrors(
+          [&] { return std::make_unique<Passes>(std::move(turn_pool), patience); })) {
+  boost::asio::use_service<Registration>(io()).reactor = this;
+}
+
+SharedReactor::~SharedReactor() = default;
+
+boost::asio::io_context& SharedReactor::io() { return passes_->io(); }
+
+SharedReactor* SharedReactor::Of(boost::asio::io_context& io) {
+  if (!boost::asio::has_service<Registration>(io)) return nullptr;
+  return boost::asio::use_service<Registration>(io).reactor;
+}
+
+void SharedReactor::AddTurn(std::shared_ptr<Tenant> tenant) { passes_->AddTurn(std::move(tenant)); }
+
+void SharedReactor::AddErrand(std::shared_ptr<Tenant> tenant, std::function<void()> work) {
+  passes_->AddErrand(std::move(tenant), std::move(work));
+}
+
+}  // namespace paxos::net::detail

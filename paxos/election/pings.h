@@ -1,0 +1,79 @@
+// Slow heartbeats. The groups of two hosts share a trunk, whose pings show that the other process
+// is alive. So a leader on trunks rests between its heartbeats, and a message of a peer counts for
+// as long as the pings go on, up to the length of a rest:
+//
+//     last message                  pings stop
+//   -------+----------------------------+------------------------+--->
+//          '-- grace, at most kRestMax -'-- the usual time-out --'
+//
+// A group that hangs in a living process is missed after the whole grace. Liveness only: a ping
+// confirms no read [R1], and extends no lease [L1].
+//
+// A leader rests only if it hears the pings of a quorum, no member is on a direct link, and neither
+// read leases, a handover nor a change of members need its heartbeats. It does rest while a member
+// is down. Otherwise the failure of one host would make all groups send at the full rate.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+
+#include "paxos/base/named.h"
+#include "paxos/time.h"
+#include "paxos/types.h"
+
+namespace paxos::detail {
+
+// Both ends of a trunk rely on this, so it is part of the trunk's protocol.
+inline constexpr Duration kRestMax = std::chrono::seconds{1};
+
+enum class Pings : std::uint8_t { kHeard, kMissed };
+
+// For a message that came at `heard`. `pinged_until` is kNever while the pings go on.
+inline Duration GraceOf(Instant heard, Instant pinged_until) {
+  return std::clamp(pinged_until, heard, heard + kRestMax) - heard;
+}
+
+class PingedLinks {
+ public:
+  void On(Instant now, NodeId peer, Pings pings) {
+    Link& link = links_[peer];
+    link = {pings == Pings::kHeard ? kNever : std::min(link.until, now), true};
+  }
+  // The next link to the peer may be a direct one.
+  void OnLinkDown(Instant now, NodeId peer) {
+    std::erase_if(links_, [now](const auto& each) {
+      return !each.second.is_up && now - each.second.until > std::chrono::hours{1};
+    });
+    if (const auto found = links_.find(peer); found != links_.end())
+      found->second = {std::min(found->second.until, now), false};
+  }
+
+  [[nodiscard]] bool empty() const { return links_.empty(); }
+  [[nodiscard]] bool IsOnTrunk(NodeId peer) const { return Find(peer).is_up; }
+  [[nodiscard]] bool IsHeard(NodeId peer) const { return Until(peer) == kNever; }
+  [[nodiscard]] Instant Until(NodeId peer) const { return Find(peer).until; }
+
+  friend bool operator==(const PingedLinks&, const PingedLinks&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, PingedLinks& p, unsigned /*version*/) {
+    ar& Named("links", p.links_);
+  }
+
+ private:
+  struct Link {
+    Instant until{};
+    bool is_up = false;
+    friend bool operator==(const Link&, const Link&) = default;
+    friend PAXOS_SERIALIZE(Link, until, is_up);
+  };
+
+  [[nodiscard]] Link Find(NodeId peer) const {
+    const auto found = links_.find(peer);
+    return found == links_.end() ? Link{} : found->second;
+  }
+
+  std::map<NodeId, Link> links_;
+};
+
+}  // namespace paxos::detail

@@ -1,0 +1,57 @@
+// What a server has to know at each start, beyond its log: the file `service` of its data
+// directory. It is written once, and sealed as storage/seal.h describes.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "paxos/core/configuration.h"
+#include "paxos/core/genesis.h"
+#include "quorate/result.h"
+#include "service/common/epoch.h"
+#include "storage/identity.h"
+
+namespace paxos::service {
+
+struct Setup {
+  ClusterId cluster{};
+  MemberInfo self{};
+  std::uint32_t alpha = 0;
+  std::vector<NodeId> founders{};
+  std::vector<MemberInfo> others{};  // the members when the directory was made
+
+  [[nodiscard]] Genesis genesis() const { return {alpha, Membership(founders)}; }
+  [[nodiscard]] bool has_joined() const { return !genesis().membership.Lists(self.node); }
+  // With commas.
+  [[nodiscard]] std::string ClientAddressesOfOthers() const;
+
+  friend PAXOS_SERIALIZE(Setup, cluster, self, alpha, founders, others);
+};
+
+// `servers` as ParseServer reads them; `self` is the name of one.
+Result<Setup> SetupOfFounder(const std::string& cluster, const std::string& self,
+                             const std::vector<std::string>& servers, std::uint32_t alpha);
+
+// Makes the data directory, and those above it.
+Status MakeDirectory(const std::string& directory, const Setup& setup);
+// kNotFound: there is no data directory.
+Result<Setup> ReadSetup(const std::string& directory);
+
+// Writes a file durably, whole or not at all, for its owner alone.
+Status ReplaceFile(const std::string& directory, const std::string& name, std::string_view bytes);
+
+namespace detail {
+Result<Setup> SetupOfFounderIn(const Origin& origin, const std::string& cluster,
+                               const std::string& self, const std::vector<std::string>& servers,
+                               std::uint32_t alpha);
+// MakeDirectory with more files, as storage::detail::DiskToMake::fill adds them.
+Status MakeDirectory(const std::string& directory, const Setup& setup,
+                     const std::function<Status(const std::string& draft)>& fill);
+// ReadSetup, also of a directory that only MakeDirectory with this setup can finish.
+Result<Setup> ReadSetupEvenIfNearlyMade(const std::string& directory);
+}  // namespace detail
+
+}  // namespace paxos::service

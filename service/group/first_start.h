@@ -1,0 +1,65 @@
+// Rule N1 for a founder whose log is empty. Its id follows from its name, so a second disk would
+// pass for the first, and would have forgotten that one's votes. Before it takes part, it asks each
+// of the other founders whether it has run before, and waits for all of their answers.
+//
+// From then on the others count it as one that has run, even before it has written anything. So it
+// first notes in the file `admitted` that this disk has passed, and does not ask again.
+#pragma once
+
+#include <functional>
+#include <future>
+#include <list>
+#include <memory>
+#include <string>
+
+#include "service/client/caller.h"
+#include "service/files/setup.h"
+#include "storage/files/replace_file.h"
+
+namespace paxos::service {
+
+class FirstStart {
+ public:
+  // Gets ok, or kConflict if the server has had another disk. It may destroy the FirstStart.
+  using OnVerdict = std::function<void(const Status& verdict)>;
+
+  // `runtime` must outlive it, and `setup` must have other founders.
+  static Result<std::unique_ptr<FirstStart>> Begin(net::Runtime& runtime, const Setup& setup,
+                                                   const std::string& tls, OnVerdict on_verdict);
+  // It asks with `options`, of which it sets the servers and the time-out.
+  static Result<std::unique_ptr<FirstStart>> BeginWith(net::Runtime& runtime, const Setup& setup,
+                                                       ClientOptions options, OnVerdict on_verdict);
+
+  // It also waits for founders with another DiskState::FirstStateDigest. Before the loop runs.
+  void ExpectFirstState(std::uint32_t digest) { first_state_ = digest; }
+  // The verdict is ok only once this directory has the note. `writer` is as in BeginToReplaceFile.
+  // Before the loop runs.
+  void NoteIn(const std::string& directory, storage::Worker* writer);
+  static Result<bool> HasPassed(const std::string& directory);
+  // Whom it waits for, in words.
+  [[nodiscard]] std::string WhyItWaits() const;
+
+ private:
+  struct Founder {
+    MemberInfo member{};
+    std::unique_ptr<Caller> caller{};
+    bool has_answered = false;
+    std::string trouble{};
+  };
+
+  FirstStart(net::Runtime& runtime, MemberInfo self, OnVerdict on_verdict);
+  void Ask(Founder& founder);
+  void OnAnswer(Founder& founder, const Result<MembersReport>& report);
+  void Admit();
+  void Decide(const Status& verdict);
+
+  const MemberInfo self_;
+  const OnVerdict on_verdict_;
+  std::uint32_t first_state_ = 0;
+  std::list<Founder> founders_;
+  std::function<std::future<Status>()> begin_note_;
+  std::future<Status> note_;
+  net::Timer verdict_;
+};
+
+}  // namespace paxos::service

@@ -1,0 +1,180 @@
+#include "service/host/groups.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "service/common/names.h"
+
+namespace paxos::service::detail {
+
+Result<std::shared_ptr<HostedGroup>> HostGroups::Take(const std::string& name,
+                                                      std::unique_ptr<HostedGroup> group,
+                                                      const CheckRoom& check_room) {
+  const std::lock_guard lock(mutex_);
+  if (taken_.contains(name))
+    return Status(ErrorCode::kConflict, "it is in use on this host: destroy its Service first");
+  if (check_room) {
+    if (is_stopping_) return Status(ErrorCode::kUnavailable, "the host was stopped");
+    std::size_t groups = 1;
+    std::size_t on_trunks = group->is_on_trunks() ? 1 : 0;
+    for (const auto& [other, taken] : taken_) {
+      if (!taken.counts) continue;
+      ++groups;
+      if (taken.group != nullptr && taken.group->is_on_trunks()) ++on_trunks;
+    }
+    if (Status room = check_room(groups, on_trunks); !room.ok()) return room;
+  }
+  taken_[name] = {group.get(), check_room != nullptr};
+  return std::shared_ptr<HostedGroup>(group.release(),
+                                      [self = shared_from_this(), name](HostedGroup* gone) {
+                                        self->Release(name, std::unique_ptr<HostedGroup>(gone));
+                                      });
+}
+
+// The name stays taken until the last write to its directory is over.
+void HostGroups::Release(const std::string& name, std::unique_ptr<HostedGroup> group) {
+  std::unique_lock lock(mutex_);
+  taken_.at(name).group = nullptr;
+  if (const auto last = group->past_metrics()) {
+    AddCounters(past_, *last);
+    const ServerVerdict& end = last->facts.status.verdict;
+    if (end.state == ServerState::kFailed || end.state == ServerState::kOutOfSpace) ++failures_;
+    if (notes_.contains(name) && notes_[name].verdict.state == ServerState::kStopped)
+      notes_[name].verdict = end;
+  }
+  lock.unlock();
+  group.reset();
+  lock.lock();
+  taken_.erase(name);
+}
+
+void HostGroups::Note(const ReplicaInfo& replica) {
+  const std::lock_guard lock(mutex_);
+  notes_[replica.group] = replica;
+}
+
+void HostGroups::Expect(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  notes_.try_emplace(name, ReplicaInfo{.group = name, .verdict = VerdictOfMaking()});
+}
+
+void HostGroups::Forget(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  notes_.erase(name);
+}
+
+ServerVerdict HostGroups::VerdictOf(const std::string& name, const ReplicaInfo& note) const {
+  const auto found = taken_.find(name);
+  if (found == taken_.end() || found->second.group == nullptr) return note.verdict;
+  return found->second.group->VerdictOfReplay().value_or(note.verdict);
+}
+
+HostMetrics HostGroups::Measure(Shown shown, const std::string& pattern) const {
+  const net::Certified wanted{.groups = {pattern}};
+  const std::lock_guard lock(mutex_);
+  HostMetrics all{.past = past_, .failures = failures_};
+  for (const auto& [name, taken] : taken_) {
+    if (taken.group == nullptr || !net::detail::NamesGroup(wanted, name)) continue;
+    if (auto metrics = taken.group->metrics())
+      all.groups.emplace(name, *std::move(metrics));
+    else if (const auto last = taken.group->past_metrics())
+      AddCounters(all.past, *last);
+  }
+  if (shown == Shown::kServices) return all;
+  for (const auto& [name, note] : notes_) {
+    if (all.groups.contains(name) || !net::detail::NamesGroup(wanted, name)) continue;
+    const bool is_new = note.verdict.Has(VerdictCause::kJoining);
+    all.groups[name].facts = {.status = {.verdict = VerdictOf(name, note)},
+                              .cluster = ClusterIdOf(name),
+                              .member_role = is_new ? MemberRole::kLearner : MemberRole::kVoter};
+  }
+  return all;
+}
+
+bool HostGroups::empty() const {
+  const std::lock_guard lock(mutex_);
+  return notes_.empty();
+}
+
+std::vector<std::string> HostGroups::Names() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::string> names;
+  names.reserve(notes_.size());
+  for (const auto& [name, note] : notes_) names.push_back(name);
+  return names;
+}
+
+std::optional<ReplicaInfo> HostGroups::Describe(const std::string& name) const {
+  const std::lock_guard lock(mutex_);
+  if (!notes_.contains(name)) return std::nullopt;
+  ReplicaInfo replica = notes_.at(name);
+  replica.verdict = VerdictOf(name, replica);
+  const HostedGroup* const group = taken_.contains(name) ? taken_.at(name).group : nullptr;
+  if (auto metrics = group != nullptr ? group->metrics() : std::nullopt) {
+    replica.node = metrics->facts.members.node;
+    replica.verdict = metrics->facts.status.verdict;
+    // The note may be from before its directory was finished.
+    if (replica.instance == InstanceKey{}) replica.instance = KeyOf(metrics->facts.members);
+    replica.instance.id = metrics->instance;
+    if (group->HasEnded()) return replica;
+    replica.moved = std::move(metrics->moved);
+    replica.members = std::move(metrics->facts.members);
+    replica.status = std::move(metrics->facts.status);
+  }
+  return replica;
+}
+
+std::set<std::string> HostGroups::ChosenLeads() const {
+  std::set<std::string> names;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [name, taken] : taken_)
+    if (taken.group != nullptr && taken.group->IsLeadChosen()) names.insert(name);
+  return names;
+}
+
+bool HostGroups::is_stopping() const {
+  const std::lock_guard lock(mutex_);
+  return is_stopping_;
+}
+
+std::map<std::string, MembersStatus> HostGroups::Members() const {
+  std::map<std::string, MembersStatus> all;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [name, taken] : taken_) {
+    auto members = taken.group != nullptr ? taken.group->MembersIfLed() : std::nullopt;
+    if (members) all.emplace_hint(all.end(), name, *std::move(members));
+  }
+  return all;
+}
+
+void HostGroups::HandOver(const std::string& name, NodeId to) {
+  const std::lock_guard lock(mutex_);
+  const auto found = taken_.find(name);
+  if (found != taken_.end() && found->second.group != nullptr) found->second.group->HandOver(to);
+}
+
+void HostGroups::StopOne(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  const auto found = taken_.find(name);
+  if (found != taken_.end() && found->second.group != nullptr) found->second.group->Stop();
+}
+
+void HostGroups::Stop() {
+  const std::lock_guard lock(mutex_);
+  is_stopping_ = true;
+  for (const auto& [name, taken] : taken_)
+    if (taken.group != nullptr) taken.group->Stop();
+  stopping_.notify_all();
+}
+
+void HostGroups::Wait() {
+  const auto has_ended = [](const auto& each) {
+    return each.second.group != nullptr && each.second.group->HasEnded();
+  };
+  std::unique_lock lock(mutex_);
+  stopping_.wait(lock, [this] { return is_stopping_; });
+  while (!std::ranges::all_of(taken_, has_ended))
+    stopping_.wait_for(lock, std::chrono::milliseconds{10});
+}
+
+}  // namespace paxos::service::detail
