@@ -24,6 +24,7 @@
 #include "net/loop/wake_timer.h"
 #include "net/slices.h"
 #include "net/turn_watch.h"
+#include "paxos/base/forks.h"
 #include "paxos/check.h"
 
 namespace paxos::net {
@@ -277,6 +278,7 @@ void Runtime::Hosting::Leave() {
 }
 
 void Runtime::Hosting::Run(void (State::*turn)()) {
+  const paxos::detail::ExitWatch watch;
   const std::lock_guard lock(mutex_);
   if (state_ == nullptr) return;
   const bool is_ended_from_outside_its_callbacks = !is_in_turn_;

@@ -101,8 +101,7 @@ TEST(LayeringTest, KeepsThirdPartiesInTheirFolders) {
 TEST(LayeringTest, WantsTheHeaderOfAFilesNameFirst) {
   EXPECT_TRUE(Passes("paxos/node.cc", "#include \"paxos/node.h\"\n#include <vector>\n"));
   EXPECT_FALSE(Passes("paxos/node.cc", "#include <vector>\n#include \"paxos/node.h\"\n"));
-  EXPECT_TRUE(
-      Passes("paxos/status/health.cc", "#include <vector>\n#include \"paxos/replica/replica.h\""));
+  EXPECT_TRUE(Passes("paxos/status/health.cc", "#include <vector>\n#include \"paxos/types.h\""));
 }
 
 TEST(LayeringTest, KeepsFmtOutOfTheCore) {

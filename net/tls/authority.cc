@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "net/loop/address.h"
+#include "net/tls/tls.h"
 #include "net/tls/x509.h"
 
 namespace paxos::net {
@@ -128,6 +129,7 @@ Draft DraftOf(const CertificateOrder& order, const std::string& names) {
 
 // Its name is drawn, so that two authorities in one file are told apart.
 Result<CertificateAndKey> MakeAuthority(const CertificateLife& life) {
+  detail::KeepOpenSslAtExit();
   return MakeCertificate({.common_name = "Quorate authority " + std::to_string(DrawSerial()),
                           .life = life,
                           .extensions = {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
@@ -138,6 +140,7 @@ Result<CertificateAndKey> MakeAuthority(const CertificateLife& life) {
 
 Result<CertificateAndKey> IssueCertificate(const CertificateAndKey& authority,
                                            const CertificateOrder& order) {
+  detail::KeepOpenSslAtExit();
   const Result<std::string> names = AlternativeNamesOf(order);
   if (!names) return names.error();
   const Result<Certificates> candidates = ParseCertificates(authority.certificate);

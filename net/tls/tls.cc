@@ -148,6 +148,8 @@ struct Tls::State {
   Status reload{};
 };
 
+void detail::KeepOpenSslAtExit() { OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr); }
+
 Result<std::shared_ptr<Tls>> Tls::Load(const TlsFiles& files) {
   if (files.authorities.empty())
     return Status(ErrorCode::kInvalidArgument, "TLS needs the file of an authority, as ca.crt");
@@ -156,8 +158,7 @@ Result<std::shared_ptr<Tls>> Tls::Load(const TlsFiles& files) {
   auto state = std::make_shared<State>();
   state->files = {detail::AbsolutePath(files.authorities), detail::AbsolutePath(files.certificate),
                   detail::AbsolutePath(files.key)};
-  // Otherwise OpenSSL frees itself at exit, while our threads or a global's destructor use it.
-  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+  detail::KeepOpenSslAtExit();
   std::shared_ptr<Tls> tls(new Tls(std::move(state)));
   if (Status loaded = tls->Reload(); !loaded.ok()) return loaded;
   return tls;

@@ -37,6 +37,12 @@ struct TlsFiles {
   static TlsFiles In(const std::string& directory);
 };
 
+namespace detail {
+// Otherwise OpenSSL frees itself at exit, while our threads or a global's destructor use it. It has
+// an effect only before the process's first use of OpenSSL.
+void KeepOpenSslAtExit();
+}  // namespace detail
+
 class Tls : public std::enable_shared_from_this<Tls> {
  public:
   // kIo: a file cannot be read. kInvalidArgument: the files are no working set, since one is not

@@ -45,14 +45,6 @@ class BlockedSignals {
   sigset_t before_{};
 };
 
-// exit destroys the thread-local objects of its caller first.
-struct ExitWatch {
-  ~ExitWatch() {
-    if (is_running) exits_on_own_thread = true;
-  }
-  bool is_running = true;
-};
-
 // `name` is a literal. `run` may take a std::stop_token. Throws as std::jthread does.
 template <class Run>
 [[nodiscard]] std::jthread StartThread(const char* name, Run run) {
@@ -60,12 +52,11 @@ template <class Run>
   return std::jthread(
       [name, run = std::move(run)]([[maybe_unused]] const std::stop_token& stop) mutable {
         NameThisThread(name);
-        thread_local ExitWatch watch;
+        const ExitWatch watch;
         if constexpr (std::is_invocable_v<Run>)
           run();
         else
           run(stop);
-        watch.is_running = false;
       });
 }
 

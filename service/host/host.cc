@@ -381,6 +381,7 @@ Status Host::Wait() {
   if (running_->owner().IsInherited()) return detail::BelongsToParent().WithoutEffect();
   if (Status may = detail::CheckMayWait(); !may.ok()) return may;
   running_->groups().Wait();
+  cli::FlushErrorLines();  // the program may end without an exit
   return running_->journal().Outcome();
 }
 

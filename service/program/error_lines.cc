@@ -4,9 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
 #include <chrono>
-#include <memory>
 #include <utility>
 
 #include "paxos/base/forks.h"
@@ -19,26 +17,14 @@ constexpr std::chrono::milliseconds kLastWordsMax{1000};
 
 const char* program_name = "quorate";
 
-struct ProcessErrors {
-  paxos::detail::OwningProcess owner;
-  LineWriter lines{STDERR_FILENO, program_name};
-};
-
-// Never destroyed: other threads may have something to say until the end.
-std::atomic<ProcessErrors*> process_errors = nullptr;
+paxos::detail::PerProcess<LineWriter> error_lines;
 
 // It runs after the destructors of the program's globals, which may log.
 [[gnu::destructor]] void FlushAtExit() { FlushErrorLines(); }
 
 }  // namespace
 
-LineWriter& ErrorLines() {
-  for (ProcessErrors* present = process_errors;;) {
-    if (present != nullptr && !present->owner.IsInherited()) return present->lines;
-    auto made = std::make_unique<ProcessErrors>();
-    if (process_errors.compare_exchange_strong(present, made.get())) return made.release()->lines;
-  }
-}
+LineWriter& ErrorLines() { return error_lines.Provide(STDERR_FILENO, program_name); }
 
 void WriteLogLine(std::string line) {
   std::ranges::replace_if(
@@ -47,8 +33,7 @@ void WriteLogLine(std::string line) {
 }
 
 void FlushErrorLines() {
-  ProcessErrors* const present = process_errors;
-  if (present != nullptr && !present->owner.IsInherited()) present->lines.Flush(kLastWordsMax);
+  if (LineWriter* const lines = error_lines.Find()) lines->Flush(kLastWordsMax);
 }
 
 void SetProgramName(const char* name) { program_name = name; }

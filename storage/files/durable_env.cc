@@ -10,6 +10,7 @@
 #include "storage/log/leveldb_terms.h"
 #include "storage/log/log_end.h"
 #include "storage/log/mending.h"
+#include "storage/worker.h"
 
 namespace paxos::storage {
 namespace {
@@ -191,12 +192,10 @@ leveldb::Status DurableEnv::RemoveFile(const std::string& path) {
   return ToLevelDb(files_.Remove(path));
 }
 
-// LevelDB starts its own thread, which would have the name and the signals of whichever thread
-// needed it first.
+// LevelDB's own thread would take signals, and a forked child would wait for it for ever.
 void DurableEnv::Schedule(void (*work)(void*), void* argument) {
-  const paxos::detail::BlockedSignals blocked;
-  EnvWrapper::Schedule([](void* /*none*/) { paxos::detail::NameThisThread("q-leveldb"); }, nullptr);
-  EnvWrapper::Schedule(work, argument);
+  static paxos::detail::PerProcess<Worker> merges;
+  merges.Provide(nullptr, "q-leveldb").Do([work, argument] { work(argument); });
 }
 
 }  // namespace paxos::storage

@@ -5,6 +5,7 @@
 
 #include <array>
 #include <atomic>
+#include <boost/asio/io_context.hpp>
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
@@ -86,6 +87,29 @@ TEST_F(GuestTest, AChildKeepsNeitherThePortsNorTheDirectoryNorTheSignals) {
   EXPECT_EQ(*services_['a']->Call("add").get(), "1");
 }
 
+// As after daemon(3). The calls fill LevelDB's buffer several times, in both processes.
+TEST_F(GuestTest, AForkedChildMayStartAServiceOfItsOwn) {
+#if defined(__SANITIZE_THREAD__)
+  GTEST_SKIP() << "ThreadSanitizer lets no such child start threads";
+#endif
+  options_.storage.write_buffer_bytes = 64 << 10;
+  other_ = [](std::string_view /*call*/) { return ""; };
+  const auto work = [this] {
+    bool is_served = true;
+    for (int i = 0; i < 8; ++i)
+      is_served = is_served && services_['a']->Call(std::string(100'000, 'x')).get();
+    services_.clear();
+    return is_served ? 0 : 1;
+  };
+  Found("a");
+  ASSERT_EQ(work(), 0);
+  EXPECT_EQ(StatusOfChild(Fork([&] {
+              Start('a');
+              return work();
+            })),
+            0);
+}
+
 TEST_F(GuestTest, TheProgramsHandlerIsPutBackAndASecondOwnerIsRefused) {
   const auto before = std::signal(SIGTERM, SIG_IGN);
   options_.stops_at_signals = true;
@@ -119,6 +143,21 @@ TEST_F(GuestTest, AStateMachineMayExitWhileItsServiceIsAGlobal) {
     global = std::move(services_['a']);
     static_cast<void>(global->Call("exit").get());
     Rest();
+  };
+  EXPECT_EXIT(run(), testing::ExitedWithCode(7), "");
+}
+
+TEST_F(GuestTest, ACallbackOnTheProgramsContextMayExitWhileItsClientIsAGlobal) {
+  static boost::asio::io_context io;
+  static std::unique_ptr<Client> global;
+  const auto run = [this] {
+    alarm(60);
+    global = *Client::Make({.servers = ClientAddress('a'), .timeout = milliseconds{1}, .io = &io});
+    std::filesystem::remove_all(folder_ / "");
+    global->Ask("sum", [](const Result<std::string>& /*timeout*/) {
+      std::exit(7);  // NOLINT(concurrency-mt-unsafe)
+    });
+    io.run();
   };
   EXPECT_EXIT(run(), testing::ExitedWithCode(7), "");
 }
