@@ -182,7 +182,7 @@ TEST_F(SmallLogTest, AFullLogIsWarnedOfAndThenTheReasonOfARefusal) {
   EXPECT_NE(ended.err.find("the log is full (64 KiB): "), std::string::npos) << ended.err;
   EXPECT_EQ(ended.exit_code, 75);
   EXPECT_NE(node(0).Err().find("% full ("), std::string::npos) << node(0).Err();
-  EXPECT_NE(node(0).Err().find("no snapshot, and so the log grows"), std::string::npos);
+  EXPECT_NE(node(0).Err().find("no snapshot, until the next try"), std::string::npos);
 }
 
 TEST_F(SmallLogTest, ALogThatIsCutNeverGetsFull) {

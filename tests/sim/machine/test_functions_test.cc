@@ -92,7 +92,7 @@ TEST(TestFunctionsTest, AClientSendsUpTo128KiB) {
     recipe.noise = seconds{1};
     return RunRecipe(Workloads("tally", {MachineKind(WithoutClass(test))}), recipe).figures.at(2);
   };
-  constexpr std::size_t kLimit = std::size_t{128} << 10;
+  constexpr std::size_t kLimit = (std::size_t{128} << 10) - 4;  // less a question's header
   EXPECT_GT(answers_to(kLimit), 0U);
   EXPECT_EQ(answers_to(kLimit + 1), 0U);
 }
