@@ -1,7 +1,6 @@
 #include "service/files/journal_share.h"
 
 #include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include "service/files/host_directory.h"
@@ -12,9 +11,8 @@ namespace paxos::service::detail {
 
 // By its path's words, since the directory may be a link to another disk.
 std::string JournalBeside(const std::string& directory) {
-  std::error_code ignored;
-  const auto host = (std::filesystem::absolute(directory, ignored) / "../..").lexically_normal();
-  return HostDirectory(host.parent_path()).JournalPath();
+  return std::filesystem::path(HostDirectory(directory + "/../..").JournalPath())
+      .lexically_normal();
 }
 
 Result<std::optional<storage::detail::JournalShare>> ReadJournalShare(

@@ -20,6 +20,10 @@ class Acknowledgements {
   [[nodiscard]] CommandIndex last() const {
     return rises_.empty() ? CommandIndex{} : rises_.back().first;
   }
+  [[nodiscard]] CommandIndex LastBefore(Time time) const {
+    const auto later = std::ranges::lower_bound(rises_, time, {}, &Rise::second);
+    return later == rises_.begin() ? CommandIndex{} : std::prev(later)->first;
+  }
   // For how long before `asked` a client has known a command that `state` lacks. None: it lacks
   // none.
   [[nodiscard]] std::optional<Duration> MissedFor(CommandIndex state, Time asked) const {

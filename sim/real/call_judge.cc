@@ -100,6 +100,7 @@ bool CallJudge::OnReply(Id id, const Result<std::string>& reply) {
                         TextOf(CallOutcome{*reply}));
   call.answered = World::now();
   acknowledged_ = std::max(acknowledged_, call.last);
+  acknowledgements_.Add(call.last, World::now());
   Group& group = world_.groups[group_];
   group.called_at = std::max(group.called_at, call.sent);
   ++world_.counts.calls;
@@ -116,6 +117,19 @@ bool CallJudge::OnAnswer(Id id, const Result<std::string>& answer) {
   question.last = log_.empty() ? CommandIndex{} : log_.rbegin()->first;
   ++world_.counts.answers;
   return true;
+}
+
+void CallJudge::OnLocalAnswer(Id id, std::optional<Duration> max_age,
+                              const service::LocalAnswer& answer) {
+  const os::InKernel in_kernel;
+  OnAnswer(id, answer.answer);
+  Request& question = requests_.at(id);
+  question.is_local = true;
+  if (max_age && answer.age.value_or(Duration::max()) > *max_age)
+    Fail("STALE", TextOf(question) + " has got an answer that may be older than it has allowed");
+  question.first =
+      answer.age ? acknowledgements_.LastBefore(question.sent - *answer.age) : CommandIndex{};
+  if (answer.age > Duration{}) world_.Hit(RealMark::kLocalRead);
 }
 
 // ---- restores -----------------------------------------------------------------------------------
@@ -324,6 +338,7 @@ std::vector<const CallJudge::Request*> CallJudge::AnsweredQuestions() const {
   std::vector<const Request*> questions;
   for (const Request& each : requests_)
     if (each.what == Payload::kQuestion && each.answered) questions.push_back(&each);
+  std::ranges::stable_partition(questions, &Request::is_local);
   return questions;
 }
 
@@ -438,13 +453,17 @@ bool CallJudge::MayAnswer(ServiceMachine& machine, Levels levels, const Request&
 }
 
 // Each question is placed at the first state that explains it, which leaves the most room for later
-// questions. `open` is in the order of sending.
+// questions. `open` has the local ones, which keep no order, and then the others as they were sent.
 std::string CallJudge::AskDue(std::vector<const Request*>& open, ServiceMachine& machine,
                               CommandIndex index, const Levels& levels) const {
   Time first_open_answer = kEndOfTime;
   for (auto at = open.begin(); at != open.end();) {
     const Request& question = **at;
-    if (question.first > index || question.sent > first_open_answer) break;
+    if (question.first > index || question.sent > first_open_answer) {
+      if (!question.is_local) break;
+      ++at;
+      continue;
+    }
     if (MayAnswer(machine, levels, question)) {
       at = open.erase(at);
       continue;
@@ -455,7 +474,7 @@ std::string CallJudge::AskDue(std::vector<const Request*>& open, ServiceMachine&
           "earlier questions have seen a later state",
           TextOf(question), MachineWords(test_).Of(Payload::kAnswer, *question.told),
           question.first.value(), question.last.value());
-    first_open_answer = std::min(first_open_answer, *question.answered);
+    if (!question.is_local) first_open_answer = std::min(first_open_answer, *question.answered);
     ++at;
   }
   return "";

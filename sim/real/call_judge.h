@@ -7,7 +7,8 @@
 //             effect.
 //   DIFFERS   Two copies reply differently to one command, or a client is told another reply.
 //   STALE     No state between a question and its answer gives that answer, or only a state that is
-//             older than one that an earlier question has seen.
+//             older than one that an earlier question has seen. A local answer may be as old as it
+//             says, and no older [R2].
 //   CHECK     MachineTest::check finds a rule broken.
 //   THROWS    The machine throws at a command.
 //   U3        The time of day falls or differs, or a new call is refused after the upgrade.
@@ -29,7 +30,9 @@
 #include <utility>
 #include <vector>
 
+#include "net/service/local_answer.h"
 #include "quorate/admin.h"
+#include "sim/judges/acknowledgements.h"
 #include "sim/machine/machine.h"
 #include "sim/machine/time_of_day_judge.h"
 #include "sim/real/world.h"
@@ -54,16 +57,22 @@ class CallJudge {
   CallJudge(World& world, std::size_t group, const MachineTest<>& test)
       : world_(world), group_(group), test_(test) {}
 
-  // ---- of clients. The last two return whether the group has served the request.
+  // ---- of clients. A bool says whether the group has served the request.
   Id OnSent(Payload what, std::string_view bytes);
   bool OnReply(Id call, const Result<std::string>& reply);
   bool OnAnswer(Id question, const Result<std::string>& answer);
+  // Only in a plain world.
+  void OnLocalAnswer(Id question, std::optional<Duration> max_age,
+                     const service::LocalAnswer& answer);
 
   // ---- of copies of the state machine
   // Before the copy gets the `number`-th input of that command.
   void OnInput(const ApplyContext& command, std::size_t number, const Input& input);
   void OnOutput(CommandIndex index, std::size_t number, const CallOutcome& outcome);
   void OnThrown(CommandIndex index, std::size_t number, const std::string& exception);
+  // Such events may push the ids of calls out of what the servers keep.
+  void OnOwnEvents() { has_own_events_ = true; }
+  [[nodiscard]] bool has_own_events() const { return has_own_events_; }
   // The log has shapes, or the machine knows none.
   void OnShapes() { world_.groups[group_].has_shapes = true; }
   // The copy, which understands that level, goes on to a command with its own shapes in force.
@@ -106,6 +115,7 @@ class CallJudge {
     CommandIndex first{};
     CommandIndex last{};
     bool is_refused = false;
+    bool is_local = false;
     std::optional<std::string> heard{};  // by the client of a call
     std::optional<Id> follows{};         // the call before it in the log
     Time applied{};
@@ -168,6 +178,8 @@ class CallJudge {
   std::vector<CommandIndex> restored_from_;
   Time excused_until_{};         // requests sent before this may have reached a group that is lost
   CommandIndex acknowledged_{};  // the highest index of a call whose client was told
+  Acknowledgements acknowledgements_;  // when that rose
+  bool has_own_events_ = false;
 };
 
 }  // namespace paxos::sim::real

@@ -248,6 +248,7 @@ class Fleet final : public Hosts {
 }  // namespace
 
 std::unique_ptr<Deployment> MakeFleet(World& world, MachineTest<> test) {
+  world.is_fleet = true;
   return std::make_unique<Fleet>(world, std::move(test),
                                  world.plan.chance.Of(Subject::kSwarm, 103));
 }

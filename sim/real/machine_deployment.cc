@@ -34,11 +34,12 @@ MachineDeployment::MachineDeployment(World& world, MachineTest<> test, std::size
       test_(std::move(test)) {
   world.has_two_versions = test_.former.make != nullptr;
   for (std::size_t i = 0; i < groups; ++i) judges_.emplace_back(world, i, test_);
-  for (std::size_t i = 0; world.has_disasters && i < groups; ++i) {
-    fences_.emplace_back(world);
-    for (std::size_t client = 0; client < kSubscribingClients; ++client)
-      subscribers_.emplace_back(world, judges_[i], client > 0);
-  }
+  for (std::size_t i = 0; world.has_disasters && i < groups; ++i) fences_.emplace_back(world);
+  const bool has_subscribers =
+      world.has_disasters ||
+      (world.is_plain() && world.plan.chance.Of(Subject::kSwarm, 111).Chance(1, 2));
+  for (std::size_t i = 0; has_subscribers && i < groups * kSubscribingClients; ++i)
+    subscribers_.emplace_back(world, judges_[i / kSubscribingClients], i % kSubscribingClients > 0);
 }
 
 // ---- options ------------------------------------------------------------------------------------
@@ -53,11 +54,11 @@ Random MachineDeployment::DrawsOfProcess(std::uint64_t stream) const {
 
 std::unique_ptr<ServiceMachine> MachineDeployment::MakeMachine(const Server& server,
                                                                std::size_t group) const {
-  return Observed(MakeUnwatchedMachine(server), &judges_.at(group), world_.has_disasters);
+  return Observed(MakeUnwatchedMachine(server), &judges_.at(group), has_subscribers());
 }
 
 std::unique_ptr<ServiceMachine> MachineDeployment::MakeLeftMachine() const {
-  return Observed(test_.make(), nullptr, world_.has_disasters);
+  return Observed(test_.make(), nullptr, has_subscribers());
 }
 
 std::unique_ptr<ServiceMachine> MachineDeployment::MakeUnwatchedMachine(
@@ -131,10 +132,23 @@ std::string MachineDeployment::Draw(bool is_question, Random& random) const try 
   throw;
 }
 
+// A server may answer without a majority, so this does not show that the group serves.
+void MachineDeployment::AskLocal(service::Client& client, CallJudge& judge, Random& random) const {
+  const std::string question = Draw(true, random);
+  std::optional<Duration> max_age;
+  if (random.Chance(1, 2)) max_age = LogUniform(random, milliseconds{1}, seconds{2});
+  const CallJudge::Id id = judge.OnSent(Payload::kQuestion, question);
+  client.AskLocal(question, max_age,
+                  [&judge, id, max_age](const Result<service::LocalAnswer>& answer) {
+                    if (answer) judge.OnLocalAnswer(id, max_age, *answer);
+                  });
+}
+
 void MachineDeployment::Send(service::Client& client, std::size_t group, bool is_question,
                              Random& random, const OnEnd& on_end) const {
   CallJudge& judge = judges_[group];
   if (is_question) {
+    if (world_.is_plain() && random.Chance(1, 3)) AskLocal(client, judge, random);
     const std::string question = Draw(true, random);
     const CallJudge::Id id = judge.OnSent(Payload::kQuestion, question);
     return client.Ask(question, [&judge, id, on_end](const Result<std::string>& answer) {
@@ -160,7 +174,7 @@ void MachineDeployment::KeepAsking(std::size_t client, const OptionsOfGroup& opt
       LastingClient lasting(world_, options);
       KeepAsking({.world = world_, .client = client, .group = group}, lasting);
     });
-    if (!world_.has_disasters || client >= kSubscribingClients) continue;
+    if (!has_subscribers() || client >= kSubscribingClients) continue;
     threads.emplace_back([=, this] {
       subscribers_[group * kSubscribingClients + client].Run(options,
                                                              DrawsOfProcess(groups() + group));
@@ -267,7 +281,7 @@ Status MachineDeployment::CheckReady(const service::Survey& survey) const {
   for (std::size_t i = 0; i < groups(); ++i) {
     const auto group = survey.groups.find(NameOf(i));
     if (group == survey.groups.end() || group->second.ready_voters != world_.voters() ||
-        group->second.members.members.size() != world_.voters())
+        group->second.members.members.size() != world_.members())
       return {ErrorCode::kUnavailable, NameOf(i) + " lacks a ready voter, or has too many members"};
   }
   return Status::Ok();
@@ -290,6 +304,8 @@ Result<Visit> MachineDeployment::VisitServer(const Server& server) const {
       return Status(ErrorCode::kUnavailable, "the client has gone to " + status->health.name);
     };
     refusal = StatusOf(ask());
+    // Only the second read opens the connection that stays at a read replica.
+    if (refusal.ok() && server.is_read_replica) refusal = StatusOf(ask());
     if (refusal.ok())
       return Visit{ask, service::ClusterIdOf(NameOf(group)), FolderOfCertificate(HolderOf(server)),
                    FolderOfCertificate("ca")};
@@ -383,7 +399,7 @@ Status MachineDeployment::SalvageGroup(const Disaster& disaster, std::size_t gro
   CallJudge& judge = judges_[group];
   const auto watched = [&] {
     judge.OnSalvaging();
-    return Observed(test_.make(), &judge, world_.has_disasters);
+    return Observed(test_.make(), &judge, has_subscribers());
   };
   const std::string file = FileOf(disaster.folder, group);
   for (const std::string& directory : remains.directories) {

@@ -24,7 +24,7 @@ Status StatusOf(const Result<T>& result) {
   return result ? Status::Ok() : result.error();
 }
 
-// Three lone services.
+// Three lone services, and perhaps a read replica.
 std::unique_ptr<Deployment> MakeServices(World& world, MachineTest<> test);
 // Three or four hosts with a few groups, with a journal or without.
 std::unique_ptr<Deployment> MakeHosts(World& world, MachineTest<> test);
@@ -83,7 +83,7 @@ class MachineDeployment : public Deployment {
   void Send(service::Client& client, std::size_t group, bool is_question, Random& random,
             const OnEnd& on_end) const;
   [[nodiscard]] bool has_questions() const { return test_.draw_question != nullptr; }
-  // Until World::is_closing, with a thread for each group, and with disasters also a subscriber.
+  // Until World::is_closing, with a thread for each group, and perhaps also a subscriber.
   using OptionsOfGroup = std::function<service::ClientOptions(std::size_t group)>;
   void KeepAsking(std::size_t client, const OptionsOfGroup& options_of) const;
   // Another stream in each process.
@@ -96,6 +96,8 @@ class MachineDeployment : public Deployment {
   // With machines that are ready for use.
   [[nodiscard]] MachineTest<> OpenedTest() const;
   std::string Draw(bool is_question, Random& random) const;
+  void AskLocal(service::Client& client, CallJudge& judge, Random& random) const;
+  [[nodiscard]] bool has_subscribers() const { return !subscribers_.empty(); }
   void KeepAsking(const ClientPace& pace, LastingClient& client) const;
   Status SalvageGroup(const Disaster& disaster, std::size_t group, const Remains& remains) const;
   Status ForAll(const Result<service::AdminClient::Names>& done) const;

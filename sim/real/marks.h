@@ -46,9 +46,12 @@ enum class RealMark : std::uint8_t {
   kOperatorAhead,
   kSalvagedOnHost,
   kSoleVoterRefused,
+  kLocalRead,
+  kEventHeard,
+  kReadReplica,
 };
 
-inline constexpr std::array<NamedMark<RealMark>, 37> kRealMarks = {{
+inline constexpr std::array<NamedMark<RealMark>, 40> kRealMarks = {{
     {RealMark::kTornWrite, {"torn-write", "a power loss tore a write"}},
     {RealMark::kCrashAtDiskCall, {"crash-at-disk-call", "a server crashed between two disk calls"}},
     {RealMark::kCrashAtStart, {"crash-at-start", "a server crashed amid its first messages"}},
@@ -86,6 +89,9 @@ inline constexpr std::array<NamedMark<RealMark>, 37> kRealMarks = {{
     {RealMark::kOperatorAhead, {"operator-ahead", "the operator's clock was ahead at a founding"}},
     {RealMark::kSalvagedOnHost, {"salvaged-on-host", "a restore took a running host's replica"}},
     {RealMark::kSoleVoterRefused, {"sole-voter-refused", "a sole voter refused its damaged log"}},
+    {RealMark::kLocalRead, {"local-read", "a local read had an age above 0"}},
+    {RealMark::kEventHeard, {"event-heard", "a subscriber got an event"}},
+    {RealMark::kReadReplica, {"read-replica", "a read replica had joined"}},
 }};
 static_assert(IsInOrder(kRealMarks));
 

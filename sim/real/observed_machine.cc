@@ -35,7 +35,7 @@ class ObservedMachine final : public ServiceMachine {
   CallOutcome Apply(const CallContext& context, std::string_view bytes) override {
     CallJudge::Id id = 0;
     std::memcpy(&id, bytes.data() + WithoutId(bytes).size(), sizeof id);
-    if (emits_ids_) Emit("call", std::to_string(id));
+    if (emits_ids_) Emit(kKeyOfIds, std::to_string(id));
     const auto give = [context, call = std::string(WithoutId(bytes)),
                        user = std::string(context.user)](SessionStateMachine& to) {
       CallContext with_user = context;
@@ -125,7 +125,9 @@ class ObservedMachine final : public ServiceMachine {
   [[nodiscard]] std::size_t WeightOf(SessionId id) const override { return real_->WeightOf(id); }
   bool DropsStrayReply(const LateReply& reply) override { return real_->DropsStrayReply(reply); }
   void TakeEvents(std::vector<EmittedEvent>& events) override {
+    const std::size_t before = events.size();
     real_->TakeEvents(events);
+    if (events.size() > before && judge_ != nullptr) judge_->OnOwnEvents();
     ServiceMachine::TakeEvents(events);
   }
   [[nodiscard]] std::string Snapshot() const override { return real_->Snapshot(); }

@@ -1,6 +1,6 @@
 // Stands between a real server and its state machine, and tells a CallJudge what the machine is
 // given and what it replies. Clients append the id of each call to its bytes, and this takes the id
-// off again. In a run with disasters, each call also emits its id as an event.
+// off again. In a run with subscribers, each call also emits its id as an event.
 #pragma once
 
 #include <memory>
@@ -10,6 +10,8 @@
 #include "sim/real/call_judge.h"
 
 namespace paxos::sim::real {
+
+inline constexpr const char* kKeyOfIds = "realsim/call";
 
 std::string WithId(std::string call, CallJudge::Id id);
 

@@ -1,4 +1,4 @@
-// Three lone services, as a program with a `Service` runs them.
+// Three lone services and perhaps a read replica, as a program with a `Service` runs them.
 #include <sys/resource.h>
 
 #include <filesystem>
@@ -19,9 +19,12 @@ using service::Service;
 
 class Services final : public MachineDeployment {
  public:
-  Services(World& world, MachineTest<> test) : MachineDeployment(world, std::move(test), 1) {}
+  Services(World& world, MachineTest<> test) : MachineDeployment(world, std::move(test), 1) {
+    world.has_read_replica = world.is_plain() && !world.has_sole_voter &&
+                             world.plan.chance.Of(Subject::kSwarm, 110).Chance(1, 3);
+  }
 
-  [[nodiscard]] std::size_t servers() const override { return world_.voters(); }
+  [[nodiscard]] std::size_t servers() const override { return world_.members(); }
 
   Status Prepare() const override { return IssueAll(""); }
 
@@ -57,6 +60,7 @@ class Services final : public MachineDeployment {
     if (!started) return ExitCodeOf(started.error());
     Service& service = **started;
     server.disk = Server::Disk::kInUse;
+    if (server.is_read_replica) world_.Hit(RealMark::kReadReplica);
     for (Random random = DrawsOfProcess(0); !has_ended;) {
       // Why it has failed shows in its exit.
       const ServerVerdict verdict = service.status().verdict;
@@ -71,7 +75,12 @@ class Services final : public MachineDeployment {
   }
 
   Status RunClient(std::size_t client) const override {
-    KeepAsking(client, [this](std::size_t /*group*/) { return OptionsOfUser("user"); });
+    KeepAsking(client, [this, client](std::size_t /*group*/) {
+      service::ClientOptions options = OptionsOfUser("user");
+      if (world_.has_read_replica && client > 0)  // its reads stay there
+        options.servers = world_.servers.back().ClientAddress() + "," + options.servers;
+      return options;
+    });
     return Status::Ok();
   }
 
@@ -101,7 +110,8 @@ class Services final : public MachineDeployment {
     Status issued = Issue(Holder::kUser, service::kAdminUser, tag);
     if (issued.ok()) issued = Issue(Holder::kUser, "user", tag);
     for (const Server& server : world_.servers)
-      if (issued.ok()) issued = Issue(Holder::kFounder, server.name(), tag);
+      if (issued.ok() && !server.is_read_replica)
+        issued = Issue(Holder::kFounder, server.name(), tag);
     return issued;
   }
 
@@ -125,18 +135,34 @@ class Services final : public MachineDeployment {
     return options;
   }
 
+  // A read replica replaces nobody, so the member with the lost disk goes first.
+  [[nodiscard]] Status MakeRoomFor(const Server& replica) const {
+    if (removed_replicas_ == replica.new_disks) return Status::Ok();
+    const auto admin = service::Client::Make(OptionsOfUser(service::kAdminUser));
+    if (!admin) return admin.error();
+    const Result<std::string> removed = (*admin)->Remove(replica.name()).get();
+    if (!removed && removed.error().code() != ErrorCode::kInvalidArgument)  // it is no member
+      return removed.error();
+    removed_replicas_ = replica.new_disks;
+    return Status::Ok();
+  }
+
   [[nodiscard]] Result<std::unique_ptr<Service>> Start(
       const Server& server, const service::ServiceOptions& options) const {
-    if (server.disk == Server::Disk::kNew) {
+    const bool is_replica = server.is_read_replica;
+    if (is_replica ? server.disk != Server::Disk::kInUse : server.disk == Server::Disk::kNew) {
+      if (Status room = is_replica ? MakeRoomFor(server) : Status::Ok(); !room.ok()) return room;
       if (Status issued = Issue(Holder::kJoiner, HolderOf(server), tag_); !issued.ok())
         return issued;
       return Service::Join(options,
-                           {server.Description(), world_.Endpoints(), server.name(), NameOf(0)},
+                           {server.Description(), world_.Endpoints(),
+                            is_replica ? "" : server.name(), NameOf(0), is_replica},
                            MakeMachine(server, 0));
     }
     if (server.disk == Server::Disk::kFirst) {
       service::Founding founding{NameOf(0), server.name()};
-      for (const Server& each : world_.servers) founding.servers.push_back(each.Description());
+      for (const Server& each : world_.servers)
+        if (!each.is_read_replica) founding.servers.push_back(each.Description());
       Status made = tag_.empty()
                         ? Service::Init(options, founding)
                         : service::Restore(options, founding, FileOf(world_.origin()->folder, 0),
@@ -147,6 +173,7 @@ class Services final : public MachineDeployment {
   }
 
   mutable std::string tag_;  // of the backup with which the cluster has begun
+  mutable int removed_replicas_ = 0;
 };
 
 }  // namespace

@@ -2,6 +2,8 @@
 
 #include <thread>
 
+#include "sim/real/observed_machine.h"
+
 namespace paxos::sim::real {
 
 void Subscriber::Run(const LastingClient::Options& options, Random random) {
@@ -31,7 +33,7 @@ void Subscriber::Follow(LastingClient& client, Time until) {
   service::Client* const connected = client.Get();
   if (connected == nullptr) return;
   if (stored_->instance != world_.instance()) world_.Hit(RealMark::kOldPosition);
-  service::Subscription events(*connected, "", stored_->position);
+  service::Subscription events(*connected, kKeyOfIds, stored_->position);
   while (!world_.is_closing && World::now() < until) {
     const Result<EmittedEvent> event = events.Next(seconds{2}).get();
     client.OnEnd(event ? Status::Ok() : event.error());
@@ -54,12 +56,13 @@ void Subscriber::OnEvent(const EmittedEvent& event) {
                               std::to_string(stored_->instance) + ", and this is instance " +
                               std::to_string(world_.instance()));
   heard_at_ = World::now();
+  world_.Hit(RealMark::kEventHeard);
   stored_ = {event.position, world_.instance(), heard_at_, call};
 }
 
 void Subscriber::OnBrokenOff(const Status& why) {
   World::Say("a subscription ends: " + why.message());
-  if (stored_->instance == world_.instance())
+  if (stored_->instance == world_.instance() && !judge_.has_own_events())
     world_.Fail("EVENTS", "a subscription ends at a position of this instance: " + why.message());
   stored_.reset();
 }

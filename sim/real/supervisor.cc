@@ -70,6 +70,7 @@ Supervisor::Supervisor(World& world, const Deployment& deployment)
     server.machine = &os::kernel().AddMachine(std::string(1, static_cast<char>('a' + i)));
     server.starts_at = Time{DurationBetween(random_, {}, milliseconds{500})};
   }
+  world.servers.back().is_read_replica = world.has_read_replica;
   world.groups.resize(deployment.groups());
   for (std::size_t i = 0, count = random_.Chance(1, 2) ? 3 : 2; i < count; ++i) {
     ClientUnit& client = world.clients.emplace_back();
@@ -144,6 +145,8 @@ void Supervisor::OnEnded(Server& server, const os::Process& process) {
     if (++server.failed_starts >= kFailedStartsMax && server.disk != Server::Disk::kNew &&
         !world_.has_sole_voter)
       ReplaceDisk(server);
+  } else if (server.is_read_replica && server.disk == Server::Disk::kFirst) {
+    World::Say(server.name() + " will try again to join");
   } else if (MayEndFor(server, process.last_line)) {
     world_.Hit(RealMark::kEndedByDisk);
   } else if (!WentBackTooLate(world_, server, process.last_line)) {

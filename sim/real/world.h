@@ -48,6 +48,7 @@ struct Server : Unit {
   bool is_damaged = false;
   bool may_find_damage = false;  // at some time, its disk has lost a block or has answered EIO
 
+  bool is_read_replica = false;  // it joins the founders, and joins again with each new disk
   std::bitset<8> lacks{};  // the groups of which this host has no replica, as it has said last
 
   bool is_stopping = false;   // it was sent SIGTERM
@@ -133,6 +134,9 @@ struct World {
   [[nodiscard]] std::string Endpoints() const;
   // That each group is founded with.
   [[nodiscard]] std::size_t voters() const { return has_sole_voter ? 1 : 3; }
+  [[nodiscard]] std::size_t members() const { return voters() + (has_read_replica ? 1 : 0); }
+  // Whether one history of one machine is all that there will ever be.
+  [[nodiscard]] bool is_plain() const { return !has_disasters && !has_two_versions && !is_fleet; }
   // The number of the newest instance, whose founders may be starting.
   [[nodiscard]] std::size_t instance() const { return disasters.size(); }
   // What has led to it. Null for the first.
@@ -154,6 +158,8 @@ struct World {
   std::string difference;          // between the versions
   bool has_sole_voter = false;     // set it before the deployment is made
   bool has_disasters = false;      // set it before the deployment is made
+  bool is_fleet = false;           // likewise
+  bool has_read_replica = false;   // its last server
   std::deque<Disaster> disasters;  // that the cluster has outlived
   int fleet_losses = 0;            // the workload `fleet` restores groups within one instance
   bool is_founded = false;

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <future>
+#include <set>
 #include <thread>
 
 #include "sim/real/machine_deployment.h"
@@ -68,6 +69,18 @@ TEST(RealServersTest, AMachineWithThreadsOfItsOwnPassesAndRepeatsToTheByte) {
   EXPECT_EQ(result.what, "");
   EXPECT_GT(result.commands, 20);
   EXPECT_EQ(result, RunRecipe(workloads, RecipeOf(2)));
+}
+
+TEST(RealServersTest, SeedsHaveLocalReadsSubscribersAndReadReplicas) {
+  const Workloads workloads = WorkloadsOf<Counter>();
+  std::set marks = {RealMark::kLocalRead, RealMark::kEventHeard, RealMark::kReadReplica};
+  for (std::uint64_t seed = 1; !marks.empty(); ++seed) {
+    ASSERT_LE(seed, 30U) << "a mark is never hit";
+    const SeedResult result = RunRecipe(workloads, RecipeOf(seed));
+    ASSERT_EQ(result.what, "") << "seed " << seed;
+    std::erase_if(marks,
+                  [&](RealMark mark) { return result.marks.Has(static_cast<std::size_t>(mark)); });
+  }
 }
 
 TEST(RealServersTest, AReplyThatDependsOnTheServerIsFound) {
