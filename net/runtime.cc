@@ -61,13 +61,16 @@ class Runtime::Hosting final : public detail::Tenant, public std::enable_shared_
 
  private:
   void RunTurn() override;
+  [[nodiscard]] bool IsInTurnHere() const override {
+    return in_turn_ == std::this_thread::get_id();
+  }
   void Run(void (State::*turn)());
 
   detail::SharedReactor* const shared_;
   boost::asio::any_io_executor executor_;
   std::recursive_mutex mutex_;  // held during a turn and `at_stop_`, which may call Leave
   State* state_ = nullptr;      // from the start to the stop
-  bool is_in_turn_ = false;
+  std::atomic<std::thread::id> in_turn_;
   std::thread::id last_thread_;
   Instant turn_ended_at_{};
   AtStop at_stop_;
@@ -110,7 +113,6 @@ struct Runtime::State final : detail::Reactor::Turns {
   void RunTurn() override;
   [[nodiscard]] bool is_stopped() const override { return stopped; }
   void TellOfStop() override;
-  void OnErrandOver() override { is_turn_due = true; }
   void RunHostedTurn();
   void RunLastTurn();
   void ServeDescriptors();
@@ -135,6 +137,7 @@ struct Runtime::State final : detail::Reactor::Turns {
   Duration in_suspend = TimeSuspended(ReadKernelClocks());
   TurnWatch watch{kSlowTurn};
   std::function<void(const SlowTurn&)> when_slow;
+  std::function<void()> begin_turn;
   std::atomic<bool> stopped = false;
 
   // Below what functions that are dropped with them still refer to.
@@ -239,6 +242,7 @@ void Runtime::State::FlushAll() {
 // ---- hosted ---------------------------------------------------------------------------------
 
 void Runtime::State::RunHostedTurn() {
+  if (!stopped && begin_turn) begin_turn();
   if (!stopped) RunTurn();
   if (!PrepareToSleep()) inbox->Wake();
 }
@@ -272,7 +276,7 @@ void Runtime::Hosting::Finish() { shared_from_this()->Run(&State::RunLastTurn); 
 
 void Runtime::Hosting::Leave() {
   const std::lock_guard lock(mutex_);
-  PAXOS_CHECK("RUNTIME", !is_in_turn_);
+  PAXOS_CHECK("RUNTIME", !IsInTurnHere());
   state_ = nullptr;
   at_stop_ = nullptr;
 }
@@ -281,9 +285,9 @@ void Runtime::Hosting::Run(void (State::*turn)()) {
   const paxos::detail::ExitWatch watch;
   const std::lock_guard lock(mutex_);
   if (state_ == nullptr) return;
-  const bool is_ended_from_outside_its_callbacks = !is_in_turn_;
+  const bool is_ended_from_outside_its_callbacks = !IsInTurnHere();
   PAXOS_CHECK("RUNTIME", is_ended_from_outside_its_callbacks);
-  is_in_turn_ = true;
+  in_turn_.store(std::this_thread::get_id(), std::memory_order_relaxed);
   // Two threads' readings of the clock may differ a little, and the loop's time must not fall.
   if (std::exchange(last_thread_, std::this_thread::get_id()) != std::this_thread::get_id())
     while (Now() < turn_ended_at_) std::this_thread::yield();
@@ -294,7 +298,7 @@ void Runtime::Hosting::Run(void (State::*turn)()) {
     thrown = std::current_exception();
   }
   turn_ended_at_ = Now();
-  is_in_turn_ = false;
+  in_turn_.store({}, std::memory_order_relaxed);
   if (!thrown && !state_->stopped) return;
   state_ = nullptr;
   if (at_stop_) return std::exchange(at_stop_, {})(std::move(thrown));
@@ -393,16 +397,26 @@ void Runtime::Stop() {
 
 void Runtime::Post(std::function<void()> function) { state_->inbox->Post(std::move(function)); }
 
-void Runtime::RunErrand(std::function<void()> errand) { RunErrandThen(std::move(errand), {}); }
+void Runtime::RunErrand(std::function<void()> errand) {
+  if (state_->reactor) return state_->reactor->AddErrand(std::move(errand));
+  PAXOS_CHECK("RUNTIME", tenant() != nullptr);
+  state_->hosting->shared()->AddErrand(state_->hosting, std::move(errand));
+}
 
 void Runtime::RunErrandThen(std::function<void()> errand, std::function<void()> then) {
-  if (state_->reactor) return state_->reactor->AddErrand(std::move(errand), std::move(then));
   PAXOS_CHECK("RUNTIME", tenant() != nullptr);
-  state_->hosting->shared()->AddErrand(
-      state_->hosting, [inbox = state_->inbox, errand = std::move(errand), then = std::move(then)] {
-        errand();
-        if (then) inbox->Post(then);
-      });
+  auto work = [inbox = state_->inbox, errand = std::move(errand),
+               then = std::move(then)]() mutable {
+    errand();
+    inbox->Post(std::move(then));
+  };
+  if (!tenant()->is_pinned()) return RunErrand(std::move(work));
+  state_->hosting->shared()->AddPinnedErrand(state_->hosting, std::move(work));
+}
+
+void Runtime::BeginTurnsWith(std::function<void()> function) {
+  PAXOS_CHECK("RUNTIME", tenant() != nullptr);
+  state_->begin_turn = std::move(function);
 }
 
 void Runtime::PrepareForErrands(const std::vector<int>& signals) {

@@ -121,10 +121,8 @@ class Runtime {
   // second thread runs the turns until it is over (loop/deputy.h). So a program that calls this
   // must not care which thread calls it back. Errands that wait when the loop stops are kept for
   // its next run. What a turn throws on the second thread ends the turns, and comes out of Run
-  // after the errand. Not for a hosted runtime.
+  // after the errand. Not on the program's io_context.
   void RunErrand(std::function<void()> errand);
-  // As RunErrand. Once the loop's own thread has the turns again, it calls `then` and runs a turn.
-  void RunErrandThen(std::function<void()> errand, std::function<void()> then);
   // Starts that second thread, which the first errand does otherwise. A thread that waits for a
   // disk takes no signal. So `signals` are blocked in the calling thread, and in those that it
   // starts later, and the second thread takes them. Throws std::system_error if there can be no
@@ -163,6 +161,11 @@ class Runtime {
   detail::Descriptors& descriptors();
   // Null unless it is hosted by a SharedReactor, where it may have errands too.
   detail::Tenant* tenant();
+  // Only for a tenant. As RunErrand, and a later turn calls `then`. The errand of a pinned tenant
+  // waits for the reactor's own thread.
+  void RunErrandThen(std::function<void()> errand, std::function<void()> then);
+  // Only for a tenant. `function` is the first thing that each turn does.
+  void BeginTurnsWith(std::function<void()> function);
   void FlushAtTurnEnd(std::shared_ptr<Flushable> flushable);
   // Scratch for one read: what it holds is dead once the callback that filled it returns.
   std::span<char> read_buffer();

@@ -208,11 +208,14 @@ class Client {
   }
 
  protected:
+  // On `options.io`: whether Close waits for the session to end. That context must run meanwhile.
+  enum class Closing : std::uint8_t { kAtOnce, kWaits };
+
   Client();
   // `cluster`: the one to keep to; 0 leaves that to `options`. `near_port`: of a server in this
   // process, which is reached without a socket; may be null.
   Status Open(const ClientOptions& options, ClusterId cluster,
-              std::shared_ptr<detail::NearPort> near_port);
+              std::shared_ptr<detail::NearPort> near_port, Closing closing = Closing::kAtOnce);
   // From any thread but the client's own; more than once does no harm.
   void Close();
   // The same without waiting, from any thread.

@@ -70,7 +70,7 @@ void Loop::Start(Runtime::AtStop tear_down, std::function<void()> when_gone) {
     must_not_join_ = std::thread::id{};
     gone->set_value();
   };
-  if (elsewhere_ && io_ != nullptr) {
+  if (elsewhere_) {
     return ShareRuntime()->Start([this, end](std::exception_ptr given) {
       at_stop_();
       // Any of three threads may drop it last, and ThreadSanitizer cannot see its own count.
@@ -79,7 +79,7 @@ void Loop::Start(Runtime::AtStop tear_down, std::function<void()> when_gone) {
       const auto leave = [elsewhere = elsewhere_, end, thrown] {
         elsewhere([end, thrown] { end(*thrown); });
       };
-      runtime_.tenant() != nullptr ? runtime_.tenant()->AfterErrands(leave) : leave();
+      runtime_.tenant()->AfterErrands(leave);
     });
   }
   if (io_ != nullptr) return ShareRuntime()->Start(std::move(end));
@@ -87,13 +87,12 @@ void Loop::Start(Runtime::AtStop tear_down, std::function<void()> when_gone) {
     LoopThreadMark() = true;
     must_not_join_ = std::this_thread::get_id();
     try {
-      runtime_.RunThen(at_stop_);
+      runtime_.Run();
     } catch (...) {
       return end(std::current_exception());
     }
     end(nullptr);
   };
-  if (elsewhere_) return elsewhere_(std::move(run));
   thread_ = paxos::detail::StartThread("q-client", std::move(run));
 }
 
@@ -102,18 +101,25 @@ std::shared_ptr<Runtime> Loop::ShareRuntime() {
   return shared_;
 }
 
+bool Loop::IsInTurnHere() {
+  const paxos::detail::MutexLock lock(mutex_);
+  const Tenant* const tenant = shared_ != nullptr ? shared_->tenant() : nullptr;
+  return tenant != nullptr && tenant->IsInTurnHere();
+}
+
 void Loop::Post(std::function<void()> function) {
   const paxos::detail::MutexLock lock(mutex_);
   if (shared_ != nullptr) shared_->Post(std::move(function));
 }
 
 void Loop::Join() {
-  const bool is_outside_its_callbacks = std::this_thread::get_id() != must_not_join_;
+  const bool is_outside_its_callbacks =
+      std::this_thread::get_id() != must_not_join_ && !IsInTurnHere();
   PAXOS_CHECK("SERVICE", is_outside_its_callbacks);
   std::call_once(joined_, [this] {
     if (thread_.joinable()) return thread_.join();
     if (!gone_.valid()) return;
-    const std::shared_ptr<Runtime> hosted = elsewhere_ ? nullptr : ShareRuntime();
+    const std::shared_ptr<Runtime> hosted = trusts_context_ ? nullptr : ShareRuntime();
     const bool was_marked = std::exchange(LoopThreadMark(), true);
     if (hosted != nullptr) hosted->Finish();
     LoopThreadMark() = was_marked;

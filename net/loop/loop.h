@@ -33,10 +33,12 @@ class Loop {
   // ends.
   void Start(Runtime::AtStop tear_down, std::function<void()> when_gone = {});
 
-  // Before Start. `elsewhere` runs what may block: the whole loop in place of a thread of its own,
-  // or only its end on an io_context, which must run until Join has returned. `at_stop` is called
-  // after the last turn, without waiting for `elsewhere` or for an errand.
-  void RunThrough(Elsewhere elsewhere, std::function<void()> at_stop) {
+  // Before Start, if the io_context is sure to run until Join has returned.
+  void TrustContext() { trusts_context_ = true; }
+  // The same for a tenant, and `elsewhere` runs the loop's end, which may block. `at_stop` is
+  // called after the last turn, without waiting for `elsewhere` or for an errand.
+  void EndThrough(Elsewhere elsewhere, std::function<void()> at_stop) {
+    TrustContext();
     elsewhere_ = std::move(elsewhere);
     at_stop_ = std::move(at_stop);
   }
@@ -44,9 +46,9 @@ class Loop {
   // ---- from any thread
   // Does nothing once the runtime is gone.
   void Post(std::function<void()> function);
-  // Returns once the runtime is gone. A thread of its own runs until somebody stops the runtime.
-  // The program's io_context may never run again, so there the runtime is stopped at once, after
-  // what was posted. Not from the loop.
+  // Returns once the runtime is gone. A thread of its own, or a trusted context, runs until
+  // somebody stops the runtime. The program's io_context may never run again, so there the runtime
+  // is stopped at once, after what was posted. Not from the loop.
   void Join();
 
   // Whether this thread runs an io_context on which there is a Loop.
@@ -55,8 +57,10 @@ class Loop {
  private:
   void ForgetContext();
   std::shared_ptr<Runtime> ShareRuntime();
+  bool IsInTurnHere();
 
   boost::asio::io_context* io_;  // until Join
+  bool trusts_context_ = false;
   Elsewhere elsewhere_;
   std::function<void()> at_stop_;
   paxos::detail::Mutex mutex_;

@@ -18,15 +18,10 @@ void Reactor::WaitAndRunTurn() {
 void Reactor::RunErrands() {
   while (!errands_.empty() && !turns_.is_stopped()) {
     StartStandby();
-    const Errand errand = std::move(errands_.front());
+    const std::function<void()> errand = std::move(errands_.front());
     errands_.pop_front();
-    RunWithStandby(errand.work);
-    const std::exception_ptr thrown = std::exchange(thrown_on_standby_, {});
-    if (errand.then) {
-      turns_.OnErrandOver();
-      errand.then();
-    }
-    if (thrown) std::rethrow_exception(thrown);
+    RunWithStandby(errand);
+    if (const auto thrown = std::exchange(thrown_on_standby_, {})) std::rethrow_exception(thrown);
   }
 }
 

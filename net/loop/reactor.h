@@ -1,8 +1,8 @@
 // The thread beneath a Runtime. It sleeps in an io_context until there is work, runs turns, and
 // runs errands between them. While an errand holds it up, its standby runs the turns (deputy.h).
 //
-// A Runtime without an io_context of the program's has a reactor to itself. The groups of a Host
-// share a few (shared_reactor.h).
+// A Runtime without an io_context of the program's has a reactor to itself. The groups of an
+// Environment run on those that several runtimes share (shared_reactor.h).
 #pragma once
 
 #include <boost/asio/executor_work_guard.hpp>
@@ -43,8 +43,6 @@ class Reactor {
     [[nodiscard]] virtual bool is_stopped() const = 0;
     // The standby has run the last turn.
     virtual void TellOfStop() {}
-    // An errand's `then` has left work for a turn.
-    virtual void OnErrandOver() {}
   };
 
   // `patience` is RuntimeOptions::errand_patience. Throws if the process is out of descriptors.
@@ -69,10 +67,8 @@ class Reactor {
   // Drops the handlers of io(), while what they refer to is still there.
   void DropHandlers() { io_.shutdown(); }
 
-  // As Runtime::RunErrandThen.
-  void AddErrand(std::function<void()> work, std::function<void()> then) {
-    errands_.push_back({std::move(work), std::move(then)});
-  }
+  // As Runtime::RunErrand.
+  void AddErrand(std::function<void()> work) { errands_.push_back(std::move(work)); }
   // Whether it is the standby that has the turns.
   [[nodiscard]] bool is_held_up() const { return is_held_up_; }
 
@@ -80,10 +76,6 @@ class Reactor {
   struct Context : boost::asio::io_context {
     using io_context::io_context;
     using io_context::shutdown;
-  };
-  struct Errand {
-    std::function<void()> work{};
-    std::function<void()> then{};
   };
 
   void WaitAndRunTurn();
@@ -96,7 +88,7 @@ class Reactor {
   Context io_{BOOST_ASIO_CONCURRENCY_HINT_1};
   boost::asio::executor_work_guard<Context::executor_type> work_{io_.get_executor()};
   const std::shared_ptr<Inbox> inbox_ = std::make_shared<Inbox>(io_);
-  std::deque<Errand> errands_;
+  std::deque<std::function<void()>> errands_;
   std::exception_ptr thrown_on_standby_;
   bool is_held_up_ = false;
   bool is_marked_ = false;  // its own thread has the LoopThreadMark

@@ -20,8 +20,12 @@ using Stopwatch = std::chrono::steady_clock;
 
 // From this length on, two switches of threads hardly add to a piece of work.
 constexpr Duration kQuickWork = std::chrono::milliseconds{1};
-constexpr Duration kSlowDebt = std::chrono::milliseconds{50};
-constexpr Duration kDebtMax = std::chrono::seconds{1};
+// In multiples of a quick piece's length.
+constexpr int kSlowDebt = 50;
+constexpr int kDebtMax = 1000;
+// A pinned tenant has only its own client beside it, so nobody else waits. With longer turns than
+// this, the client gains more from a thread of its own than the switches cost.
+constexpr Duration kQuickTurnBesidePinned = std::chrono::microseconds{200};
 // What turns may take of a pass, and errands too. Then the trunks are served again.
 constexpr Duration kShareOfPass = std::chrono::milliseconds{5};
 constexpr int kHandlersPerPassMax = 1024;
@@ -39,17 +43,21 @@ void RunTimed(Slowness& slowness, Slowness* of_all, const Work& work) {
   work();
   const Duration took = Stopwatch::now() - begin;
   slowness.OnWork(took);
-  if (of_all != nullptr) of_all->OnWork(std::min(took, kSlowDebt / 2));
+  if (of_all != nullptr) of_all->OnWork(std::min(took, kSlowDebt / 2 * kQuickWork));
 }
 
 }  // namespace
 
+Slowness::Slowness() : Slowness(kQuickWork) {}
+
 void Slowness::OnWork(Duration took) {
-  const Duration debt = debt_.load(std::memory_order_relaxed) + took - kQuickWork;
-  debt_.store(std::clamp(debt, Duration{}, kDebtMax), std::memory_order_relaxed);
+  const Duration debt = debt_.load(std::memory_order_relaxed) + took - quick_;
+  debt_.store(std::clamp(debt, Duration{}, kDebtMax * quick_), std::memory_order_relaxed);
 }
 
-bool Slowness::is_slow() const { return debt_.load(std::memory_order_relaxed) > kSlowDebt; }
+bool Slowness::is_slow() const {
+  return debt_.load(std::memory_order_relaxed) > kSlowDebt * quick_;
+}
 
 void Tenant::AfterErrands(std::function<void()> then) {
   MutexLock lock(mutex_);
@@ -89,10 +97,15 @@ class SharedReactor::Passes final : private Reactor::Turns {
   [[nodiscard]] boost::asio::io_context& io() { return reactor_.io(); }
 
   void AddTurn(std::shared_ptr<Tenant> tenant) {
+    if (tenant->is_pinned_) has_pinned_ = true;
     if (tenant->is_preferred_)
       return preferred().Post([tenant = std::move(tenant)] { tenant->RunTurn(); });
     turns_.Post([this, tenant = std::move(tenant)] {
-      Place(tenant->turns_, turn_pool_, [tenant] { tenant->RunTurn(); });
+      if (tenant->is_pinned_ && !reactor_.is_held_up())
+        return reactor_.RunWithStandby([&tenant] { tenant->RunTurn(); });
+      if (!has_pinned_ || tenant->is_pinned_)
+        return Place(tenant->turns_, turn_pool_, [tenant] { tenant->RunTurn(); });
+      Place(*beside_pinned_, turn_pool_, [tenant, owned = beside_pinned_] { tenant->RunTurn(); });
     });
     preferred().Wake();
   }
@@ -109,7 +122,22 @@ class SharedReactor::Passes final : private Reactor::Turns {
     preferred().Wake();
   }
 
+  // While these are slow, the tenant's other errands and the other tenants go to the pools.
+  void AddPinnedErrand(std::shared_ptr<Tenant> tenant, std::function<void()> work) {
+    tenant->OnErrandAdded();
+    RunOnOwnThread([this, tenant = std::move(tenant), work = std::move(work)] {
+      RunTimed(tenant->errands_, of_all_.get(), work);
+      tenant->OnErrandOver();
+    });
+  }
+
+  void RunOnOwnThread(std::function<void()> work) {
+    pinned_.Post([this, work = std::move(work)] { reactor_.RunWithStandby(work); });
+    preferred().Wake();
+  }
+
  private:
+  bool HasPinnedWork() { return !reactor_.is_held_up() && !pinned_.IsEmpty(); }
   Inbox& preferred() { return *reactor_.inbox(); }
 
   void Run() {
@@ -134,13 +162,19 @@ class SharedReactor::Passes final : private Reactor::Turns {
   bool PrepareToSleep() noexcept override {
     reactor_.is_held_up() ? wakeups_->SendAndPause() : wakeups_->Send();
     preferred().GoToSleep();
-    return preferred().IsEmpty() && turns_.IsEmpty() && errands_.IsEmpty() && !is_stopped_;
+    return preferred().IsEmpty() && turns_.IsEmpty() && errands_.IsEmpty() && !HasPinnedWork() &&
+           !is_stopped_;
   }
 
   void RunTurn() noexcept override {
     for (int i = 0; i < kHandlersPerPassMax && io().poll_one() > 0;) ++i;
     preferred().Run(std::numeric_limits<std::size_t>::max());
     RunShareOf(turns_);
+    // What a slice has made leaves before the thread waits for the disk.
+    if (HasPinnedWork()) {
+      RunShareOf(pinned_);
+      RunShareOf(turns_);
+    }
     RunShareOf(errands_);
   }
 
@@ -156,11 +190,15 @@ class SharedReactor::Passes final : private Reactor::Turns {
   const Pool turn_pool_;
   // Many tenants may each be a little slow once, as when each writes a line to a slow log.
   const std::shared_ptr<Slowness> of_all_ = std::make_shared<Slowness>();
+  const std::shared_ptr<Slowness> beside_pinned_ =
+      std::make_shared<Slowness>(kQuickTurnBesidePinned);
+  std::atomic<bool> has_pinned_ = false;
   std::atomic<bool> is_stopped_ = false;
   Reactor reactor_;
   // Only preferred() wakes the reactor.
   Inbox turns_{[] {}};
   Inbox errands_{[] {}};
+  Inbox pinned_{[] {}};
   GatheredWakeups* wakeups_ = nullptr;
   std::jthread thread_;
 };
@@ -184,6 +222,14 @@ void SharedReactor::AddTurn(std::shared_ptr<Tenant> tenant) { passes_->AddTurn(s
 
 void SharedReactor::AddErrand(std::shared_ptr<Tenant> tenant, std::function<void()> work) {
   passes_->AddErrand(std::move(tenant), std::move(work));
+}
+
+void SharedReactor::AddPinnedErrand(std::shared_ptr<Tenant> tenant, std::function<void()> work) {
+  passes_->AddPinnedErrand(std::move(tenant), std::move(work));
+}
+
+void SharedReactor::RunOnOwnThread(std::function<void()> work) {
+  passes_->RunOnOwnThread(std::move(work));
 }
 
 }  // namespace paxos::net::detail

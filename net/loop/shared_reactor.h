@@ -1,4 +1,4 @@
-// One thread that steps many runtimes, its *tenants*: a Host's groups, their own clients, and its
+// One thread that steps many runtimes, its *tenants*: groups, their own clients, and a Host's
 // trunks. Work that passes from one tenant to another wakes no thread. Other threads are woken once
 // in a *pass*, whatever the number of tenants that have work for them.
 //
@@ -8,6 +8,9 @@
 // the standby. While one holds the thread up, the standby makes the passes, and hands all turns and
 // errands to pools, so a second slow tenant cannot stop it too. A tenant that has been slow stays
 // in the pools until it has been quick for a while.
+//
+// A *pinned* tenant has code that must stay on the reactor's own thread. Its turns go to the pool
+// only while that thread is held up, and its pinned errands wait for the thread.
 //
 // A Runtime becomes a tenant by being made on io().
 //
@@ -32,15 +35,19 @@ namespace paxos::net::detail {
 // Runs a function on another thread. Any thread may call it.
 using Pool = std::function<void(std::function<void()>)>;
 
-// Whether work that comes again and again is slow. It counts the time beyond 1 ms that each piece
-// takes, and quicker pieces pay that back. So a thread that is preempted once condemns nobody for
-// long. Any thread may call it.
+// Whether work that comes again and again is slow. It counts the time beyond `quick` that each
+// piece takes, and quicker pieces pay that back. So a thread that is preempted once condemns nobody
+// for long. Any thread may call it.
 class Slowness {
  public:
+  Slowness();
+  explicit Slowness(Duration quick) : quick_(quick) {}
+
   void OnWork(Duration took);
   [[nodiscard]] bool is_slow() const;
 
  private:
+  const Duration quick_;
   std::atomic<Duration> debt_{};
 };
 
@@ -49,13 +56,17 @@ class Tenant {
  public:
   virtual ~Tenant() = default;
   virtual void RunTurn() = 0;
+  // Whether the calling thread is within one of its turns.
+  [[nodiscard]] virtual bool IsInTurnHere() const = 0;
 
   // ---- before its first turn
   // Its turns never wait, and others depend on them. They come first, and never go to a pool.
   void Prefer() { is_preferred_ = true; }
+  void Pin() { is_pinned_ = true; }
   // Where its errands run if not on the reactor. It needs one to have errands.
   void SetErrandPool(Pool pool) { errand_pool_ = std::move(pool); }
 
+  [[nodiscard]] bool is_pinned() const { return is_pinned_; }
   // After its last turn. Calls `then` once no errand of it waits or runs, on any thread.
   void AfterErrands(std::function<void()> then);
 
@@ -65,6 +76,7 @@ class Tenant {
   void OnErrandOver();
 
   bool is_preferred_ = false;
+  bool is_pinned_ = false;
   Pool errand_pool_;
   Slowness turns_;
   Slowness errands_;
@@ -91,6 +103,9 @@ class SharedReactor {
   void AddTurn(std::shared_ptr<Tenant> tenant);
   // `work` must not throw.
   void AddErrand(std::shared_ptr<Tenant> tenant, std::function<void()> work);
+  void AddPinnedErrand(std::shared_ptr<Tenant> tenant, std::function<void()> work);
+  // Like a pinned errand, for what is done before a tenant's first turn or after its last.
+  void RunOnOwnThread(std::function<void()> work);
 
  private:
   class Passes;

@@ -17,6 +17,7 @@ constexpr Duration kTimeToCatchUp = std::chrono::seconds{5};
 void ApplyScheduler::Start(std::function<bool(Instant)> is_over) {
   is_over_ = std::move(is_over);
   parts_.emplace(node_.HandMachineTo(*this));
+  NoteMachine();
 }
 
 void ApplyScheduler::ObserveBy(QuestionObserver& observer, std::size_t ballast) {
@@ -37,10 +38,7 @@ bool ApplyScheduler::Admit(ConnectionId connection, std::size_t bytes) {
 
 void ApplyScheduler::Drain(Instant now) {
   now_ = now;
-  if (!is_busy_ && !last_slice_) {
-    in_questions_ = TimeInQuestions(now_);
-    last_slice_ = now_ - slice_.since;
-  }
+  if (!is_busy_ && !last_slice_) MeasureLastSlice();
   calls_.Drain(now_);
   if (!is_busy_) TickAtNewLevel();
   if (executor_ || !BeginSlice()) return;
@@ -49,9 +47,15 @@ void ApplyScheduler::Drain(Instant now) {
   calls_.Drain(now_);
 }
 
+void ApplyScheduler::MeasureLastSlice() {
+  in_questions_ = TimeInQuestions(now_);
+  last_slice_ = now_ - slice_.since;
+}
+
 void ApplyScheduler::EndTurn() {
   Watch();
   if (executor_ && BeginSlice()) executor_([this] { RunSlice(); }, [this] { EndSlice(); });
+  if (!is_busy_) NoteMachine();  // the next turn may find its thread away
 }
 
 Instant ApplyScheduler::next_wakeup() const {
@@ -131,18 +135,41 @@ bool ApplyScheduler::BeginSlice() {
     slice_.step = *step;
   else
     parts_->backlog.CopyNextDeliveries(slice_.slots);
-  living_.Follow(calls_.sessions());
-  foreseen_ = node_.applied();
-  slice_.since = now_;
-  slice_.levels = levels();
-  slice_.needs_users = machine_.NeedsUsers(levels());
-  is_busy_ = true;
+  NoteMachine();
+  GiveUpMachine();
   // No turn runs during a short slice, but a renewal may wait for thousands of them.
   if (calls_.IsLeading() && now_ >= next_foresight_ && node_.backlog().wait >= kBetweenNotices) {
     next_foresight_ = now_ + kBetweenNotices;
     ConfirmRenewals();
   }
   return true;
+}
+
+// What the turns need to know of the machine while they do not have it.
+void ApplyScheduler::NoteMachine() {
+  living_.Follow(calls_.sessions());
+  slice_.levels = levels();
+  slice_.needs_users = machine_.NeedsUsers(levels());
+}
+
+void ApplyScheduler::GiveUpMachine() {
+  foreseen_ = node_.applied();
+  slice_.since = now_;
+  is_busy_ = true;
+}
+
+void ApplyScheduler::OnThreadAway(Instant now) {
+  PAXOS_CHECK("WORKER", !is_busy_);
+  now_ = now;
+  if (!last_slice_) MeasureLastSlice();
+  living_.FollowSessions(calls_.sessions());
+  GiveUpMachine();
+  is_away_ = true;
+}
+
+void ApplyScheduler::OnThreadBack() {
+  is_busy_ = is_away_ = false;
+  questions_.ForgetExpected();
 }
 
 // The only function that may run beside the loop.
@@ -174,7 +201,8 @@ void ApplyScheduler::EndSlice() {
 
 void ApplyScheduler::Watch() {
   if (node_.failed()) return;
-  if (is_busy_ && calls_.IsLeading()) ConfirmRenewals();
+  // [H1] The sessions of a state that is about to be replaced foretell nothing.
+  if (is_busy_ && calls_.IsLeading() && !parts_->backlog.IsRestoring()) ConfirmRenewals();
   if (now_ < next_notice_) return;
   next_notice_ = now_ + kBetweenNotices;
   TellWhoWaits();
@@ -184,7 +212,7 @@ void ApplyScheduler::Watch() {
 // It is refused while the other machines lag too, as they do if a command is what takes long. A
 // question's client would follow the lead, and stall one server after the other.
 void ApplyScheduler::HandOver() {
-  if (node_.HandOver(now_).state == ChangeState::kRefused || !slice_.answers_questions) return;
+  if (node_.HandOver(now_).state == ChangeState::kRefused || !IsAnswering()) return;
   if (const std::optional<Asker> asker = questions_.GiveUpRunning())
     tell_(*asker, Refused{"the question has held up the leader for longer than machine_stall_max; "
                           "raise that option, or ask a read replica"});
@@ -206,15 +234,16 @@ void ApplyScheduler::ConfirmRenewals() {
 
 // A follower keeps only the client whose question runs. Its other clients do better elsewhere. But
 // a read replica keeps all [M2]: it is there so that their questions do not hold up the voters.
+// That is no reason to keep them while it is not their questions that they wait for.
 void ApplyScheduler::TellWhoWaits() {
   const Instant long_ago = now_ - kBetweenNotices;
   const bool is_slice_long = is_busy_ && slice_.since <= long_ago;
   const Replica& replica = node_.replica();
   const bool is_read_replica =
       replica.configurations().newest().IsReadReplica(replica.options().self);
-  const bool keeps_all = calls_.IsLeading() || is_read_replica;
+  const bool keeps_all = calls_.IsLeading() || (is_read_replica && !is_away_);
   std::set<ConnectionId> waiting;
-  if (is_slice_long && slice_.answers_questions) {
+  if (is_slice_long && IsAnswering()) {
     if (const auto asker = questions_.running()) waiting.insert(*asker);
   }
   if (keeps_all || !is_slice_long) {
@@ -235,13 +264,15 @@ void ApplyScheduler::TellWhoWaits() {
 std::string ApplyScheduler::WhatIsSlow(ConnectionId connection) const {
   if (!is_busy_ || now_ - slice_.since < kBetweenNotices)
     return "its state machine has a backlog of calls or questions";
+  const std::string time = std::to_string((now_ - slice_.since) / milliseconds{1}) + " ms";
+  if (is_away_)
+    return "its state machine has waited for a write to the disk, or for a callback, for " + time;
   std::string work = "a call or a migration";
   if (slice_.step) work = slice_.step->commits ? "a commit of its database" : "a snapshot";
   if (slice_.answers_questions)
     work =
         questions_.running() == connection ? "this client's question" : "another client's question";
-  return "its state machine has been busy with " + work + " for " +
-         std::to_string((now_ - slice_.since) / milliseconds{1}) + " ms";
+  return "its state machine has been busy with " + work + " for " + time;
 }
 
 }  // namespace paxos::detail

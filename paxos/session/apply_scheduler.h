@@ -64,6 +64,15 @@ class ApplyScheduler final : private MachineOwner {
   void EndTurn();
   [[nodiscard]] Instant next_wakeup() const;
 
+  // ---- between turns, for a machine that keeps to one thread
+  // That thread is held up by other work, and the turns go on without it. It is as if a slice ran.
+  // Any thread may call it, but not during a slice.
+  void OnThreadAway(Instant now);
+  void OnThreadBack();
+
+  // After the last turn and slice: what the machine has thrown, even if no turn has seen it.
+  [[nodiscard]] std::exception_ptr thrown() const { return slice_.thrown; }
+
   [[nodiscard]] std::optional<Access> TryAccess() const {
     return is_busy_ ? std::nullopt : std::optional(Access{machine_, calls_.sessions()});
   }
@@ -115,11 +124,15 @@ class ApplyScheduler final : private MachineOwner {
 
   [[nodiscard]] const Levels& levels() const { return node_.replica().learner().position().levels; }
   [[nodiscard]] Levels LevelsOfState(Levels of_log) const;
+  void MeasureLastSlice();
   void TickAtNewLevel();
   [[nodiscard]] bool MayBeginSlice() const;
   [[nodiscard]] bool HasBacklog() const;
   void ChooseWork();
   bool BeginSlice();
+  void NoteMachine();
+  void GiveUpMachine();
+  [[nodiscard]] bool IsAnswering() const { return slice_.answers_questions && !is_away_; }
   void RunSlice() noexcept;
   void EndSlice();
   void Watch();
@@ -140,6 +153,7 @@ class ApplyScheduler final : private MachineOwner {
   Executor executor_;
   Instant now_{};
   bool is_busy_ = false;
+  bool is_away_ = false;  // it is busy without a slice
   Slice slice_;
   std::size_t taken_ = 0;  // how many of the slice's results the node has taken in
   Questions questions_;

@@ -20,8 +20,8 @@ class Client::Running : public std::enable_shared_from_this<Running> {
  public:
   enum class Use : std::uint8_t { kCall, kRead };
 
-  Status Open(ClientOptions options, ClusterId cluster,
-              std::shared_ptr<detail::NearPort> near_port) {
+  Status Open(ClientOptions options, ClusterId cluster, std::shared_ptr<detail::NearPort> near_port,
+              Closing closing) {
     options.tls = net::detail::AbsolutePath(options.tls);
     cli::OpenStandardFiles();
     auto caller =
@@ -31,7 +31,8 @@ class Client::Running : public std::enable_shared_from_this<Running> {
     timeout_ = options.timeout;
     caller_ = *std::move(caller);
     reads_.emplace(loop_->runtime(), options, *caller_);
-    is_open_ = true;
+    is_open_ = was_open_ = true;
+    if (closing == Closing::kWaits) loop_->TrustContext();
     loop_->Start([this](const std::exception_ptr& thrown) {
       if (thrown) std::rethrow_exception(thrown);
       reads_.reset();
@@ -54,7 +55,10 @@ class Client::Running : public std::enable_shared_from_this<Running> {
   void Close() {
     if (owner_.MustLeak()) return;
     BeginToClose();
-    if (loop_) loop_->Join();
+    if (was_open_) return loop_->Join();
+    reads_.reset();  // now, since a Service's reactor goes before its client does
+    caller_.reset();
+    loop_.reset();
   }
 
   // Runs `begin(caller, on_end)` on the loop.
@@ -205,6 +209,7 @@ class Client::Running : public std::enable_shared_from_this<Running> {
 
   const paxos::detail::OwningProcess owner_;
   std::optional<net::detail::Loop> loop_;
+  bool was_open_ = false;
   Log log_;
   Duration timeout_{};
   std::unique_ptr<Caller> caller_;
@@ -233,8 +238,8 @@ Client::Client()
 Client::~Client() { Close(); }
 
 Status Client::Open(const ClientOptions& options, ClusterId cluster,
-                    std::shared_ptr<detail::NearPort> near_port) {
-  return running_->Open(options, cluster, std::move(near_port));
+                    std::shared_ptr<detail::NearPort> near_port, Closing closing) {
+  return running_->Open(options, cluster, std::move(near_port), closing);
 }
 
 void Client::Close() { running_->Close(); }

@@ -41,7 +41,7 @@ Result<std::unique_ptr<Group>> Group::Start(net::Runtime& runtime,
                                             const detail::LaunchOptions& options,
                                             const Setup& setup, ServiceMachine& machine,
                                             OnEnd on_end, detail::History* history,
-                                            detail::ReplayProgress* replay) {
+                                            detail::ShellParts parts) {
   if (Status s = CheckAddresses(options, setup.self); !s.ok()) return s;
   if (Status s = detail::CheckCallsFit(options, setup.alpha); !s.ok()) return s;
   SessionServerOptions sessions = detail::SessionOptionsOf(options, setup, machine);
@@ -53,7 +53,6 @@ Result<std::unique_ptr<Group>> Group::Start(net::Runtime& runtime,
   const auto tls = LoadTlsOf(options, setup);
   if (!tls) return tls.error();
   ShellOptions shell = detail::ShellOptionsOf(options, setup, *tls, on_end);
-  detail::ShellParts parts{.replay = replay};
   if (options.hosted) options.hosted->Equip(parts);
   std::optional<net::detail::StartingPort> starting;  // [N2]
   if (!options.hosted) starting.emplace(shell.transport.listen, options.transport);
@@ -238,12 +237,6 @@ Instant Group::TendMachine(Instant now, ServiceMachine& machine) {
       history_->RemoveReplayFile();
   }
   return database_watch_ ? database_watch_->OnTurn(now, *machine.disk_state()) : kNever;
-}
-
-// The machine keeps the loop's thread, and it is the loop that moves if a slice takes long. So a
-// quick machine costs no switch between threads.
-void Group::UseStandbyThread() {
-  apply_.RunOn(std::bind_front(&net::Runtime::RunErrandThen, &runtime_));
 }
 
 void Group::TellOfMembers() {

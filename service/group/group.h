@@ -23,7 +23,6 @@
 #include "service/group/lead_placement.h"
 #include "service/group/lead_reporter.h"
 #include "service/group/protection.h"
-#include "service/monitor/replay_progress.h"
 #include "service/monitor/request_meters.h"
 
 namespace paxos::service {
@@ -41,7 +40,7 @@ class Group final : private ClientPortEvents, private detail::DispatcherOwner {
                                               const detail::LaunchOptions& options,
                                               const Setup& setup, ServiceMachine& machine,
                                               OnEnd on_end, detail::History* history = nullptr,
-                                              detail::ReplayProgress* replay = nullptr);
+                                              detail::ShellParts parts = {});
   ~Group() override;
 
   [[nodiscard]] const Node& node() const { return sessions_.node(); }
@@ -63,10 +62,8 @@ class Group final : private ClientPortEvents, private detail::DispatcherOwner {
   }
   [[nodiscard]] Shell& shell() { return shell_; }
   [[nodiscard]] std::shared_ptr<detail::NearPort> near_port() const { return ports_.near(); }
-
-  // The state machine works in errands of the runtime, which must not be on the program's
-  // io_context.
-  void UseStandbyThread();
+  [[nodiscard]] paxos::detail::ApplyScheduler& scheduler() { return apply_; }
+  [[nodiscard]] storage::LevelDbStorage& disk() { return *disk_; }
 
  private:
   class Loop final : public net::NodeLoop {

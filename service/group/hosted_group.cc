@@ -6,22 +6,18 @@
 
 namespace paxos::service::detail {
 
-HostedGroup::HostedGroup(std::string name, std::shared_ptr<HostThreads> threads, Ports ports,
+HostedGroup::HostedGroup(std::string name, std::shared_ptr<Environment> environment, Ports ports,
                          storage::detail::Journal* journal, storage::detail::TableFiles& tables)
     : name_(std::move(name)),
-      threads_(std::move(threads)),
+      environment_(std::move(environment)),
       ports_(std::move(ports)),
       journal_(journal),
       tables_(tables) {}
 
 void HostedGroup::Equip(ShellParts& parts) {
-  parts.disk.log_pool = &threads_->disks;
-  parts.disk.background_pool = &threads_->background;
   parts.disk.table_files = &tables_;
   parts.transport.shared_port = ports_.peers;
   parts.transport.trunks = ports_.trunks;
-  parts.file_writer = &file_writer_;
-  parts.watchers = &watchers();
   parts.replay = &replay_;
 }
 

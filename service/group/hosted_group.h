@@ -9,7 +9,7 @@
 
 #include "net/service/shell.h"
 #include "net/tls/retired.h"
-#include "service/group/host_threads.h"
+#include "service/group/environment.h"
 #include "service/monitor/replay_progress.h"
 
 namespace paxos::service::detail {
@@ -30,7 +30,7 @@ class HostedGroup {
   };
 
   // `journal` may be null. It and `tables` last as the ports do.
-  HostedGroup(std::string name, std::shared_ptr<HostThreads> threads, Ports ports,
+  HostedGroup(std::string name, std::shared_ptr<Environment> environment, Ports ports,
               storage::detail::Journal* journal, storage::detail::TableFiles& tables);
 
   // ---- for the server
@@ -39,9 +39,8 @@ class HostedGroup {
   [[nodiscard]] const Ports& ports() const { return ports_; }
   // That of its reactor.
   [[nodiscard]] boost::asio::io_context& io() { return place_->io(); }
-  [[nodiscard]] storage::detail::ThreadPool& machine_pool() { return threads_->machines; }
-  [[nodiscard]] storage::Worker& file_writer() { return file_writer_; }
-  [[nodiscard]] HangWatcher& watchers() { return threads_->watchers; }
+  [[nodiscard]] const std::shared_ptr<Environment>& environment() const { return environment_; }
+  // With what only a host has.
   void Equip(ShellParts& parts);
   Status AttachToJournal(storage::LevelDbStorage& disk);
   void OnStarted(RunningServer& server);
@@ -64,12 +63,11 @@ class HostedGroup {
 
  private:
   const std::string name_;
-  const std::shared_ptr<HostThreads> threads_;
-  const Reactors::Place place_ = threads_->reactors.TakePlace();
+  const std::shared_ptr<Environment> environment_;
+  const Environment::Place place_ = environment_->TakePlace();
   const Ports ports_;
   storage::detail::Journal* const journal_;
   storage::detail::TableFiles& tables_;
-  storage::Worker file_writer_{&threads_->small_files};
   ReplayProgress replay_;
   mutable std::mutex mutex_;  // for all below
   RunningServer* server_ = nullptr;

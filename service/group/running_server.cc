@@ -54,16 +54,16 @@ Callback RunningServer::Guarded(Callback callback) {
 
 RunningServer::RunningServer(ServiceMachine& machine, const LaunchOptions& options)
     : hosted_(options.hosted),
-      threads_(machine, options, [this] { OnStopped(); }),
+      seat_(machine, options, [this] { OnStopped(); }),
       log_(Guarded(InUtf8(options.log))),
-      history_(options.directory, log_, hosted_ ? &hosted_->file_writer() : nullptr) {}
+      history_(options.directory, log_, seat_.file_writer()) {}
 
 RunningServer::~RunningServer() {
   Stop();
   loop_.Join();
   monitor_.reset();
   if (hosted_) hosted_->OnGone();
-  threads_.RunAtMachine([this, may_wait = !IsLoopThread()] {
+  seat_.RunAtMachine([this, may_wait = !IsLoopThread()] {
     if (may_wait) net::detail::LoopThreadMark() = false;  // for the machine's destructor
     server_.reset();                                      // if the loop has never run
     machine_.reset();
@@ -81,10 +81,10 @@ Status RunningServer::Open(std::unique_ptr<ServiceMachine> machine, LaunchOption
     paxos::detail::SetVerdict(metrics_.facts.status, paxos::detail::VerdictOfReplay());
   }
   Status opened;
-  threads_.RunAtMachine([&] {
+  seat_.RunAtMachine([&] {
     const LoopThread mark;  // for the replay
     try {
-      machine_.emplace(std::move(machine), log_, hosted_ ? &hosted_->watchers() : nullptr);
+      machine_.emplace(std::move(machine), log_, &seat_.watchers());
       if (!options.http.empty()) opened = OpenMonitor(options.http);
       if (opened.ok()) opened = OpenHere(options, setup);
     } catch (...) {
@@ -99,15 +99,14 @@ Status RunningServer::OpenHere(const LaunchOptions& options, const Setup& setup)
   if (Status free = options.stops_at_signals ? CheckSignalsAreFree() : Status::Ok(); !free.ok())
     return free;
   if (Status same = machine_->Follow(history_); !same.ok()) return same;
+  ShellParts parts = seat_.PartsOfShell();
+  parts.replay = &replay_;
   auto server = Group::Start(loop_.runtime(), options, setup, *machine_,
-                             std::bind_front(&RunningServer::End, this), &history_, &replay_);
+                             std::bind_front(&RunningServer::End, this), &history_, parts);
   if (!server) return server.error();
   server_ = *std::move(server);
   server_->WatchMachineBy([this] { return machine_->Complaint(); });
-  if (threads_.PrepareForSlices()) {
-    machine_->OnStandbyThread();
-    server_->UseStandbyThread();
-  }
+  if (seat_.Drive(server_->scheduler(), server_->disk())) machine_->OnStandbyThread();
   machine_->OnStarted();
   server_->shell().LogSlowTurns();
   if (options.stops_at_signals)
@@ -194,6 +193,8 @@ void RunningServer::OnStopped() {
 void RunningServer::TearDown(const std::exception_ptr& thrown) {
   try {
     if (thrown) std::rethrow_exception(thrown);
+    if (const auto of_last_slice = server_->scheduler().thrown())
+      std::rethrow_exception(of_last_slice);
   } catch (...) {
     End(Ending::kFailed, StatusOfException());
   }

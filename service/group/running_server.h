@@ -9,9 +9,10 @@
 #include "paxos/base/threads.h"
 #include "service/group/group.h"
 #include "service/group/launch_options.h"
-#include "service/group/server_threads.h"
+#include "service/group/seat.h"
 #include "service/group/watched_machine.h"
 #include "service/monitor/monitor_port.h"
+#include "service/monitor/replay_progress.h"
 
 namespace paxos::service::detail {
 
@@ -29,10 +30,12 @@ class RunningServer final : private net::TurnHandler {
   Status Open(std::unique_ptr<ServiceMachine> machine, LaunchOptions options, const Setup& setup);
   // After Open, and before Start.
   [[nodiscard]] std::shared_ptr<NearPort> near_port() const { return server_->near_port(); }
+  [[nodiscard]] boost::asio::io_context* io_for_own_client() { return seat_.io_for_own_client(); }
   void Start(const OnOutcome& on_end);
 
   // ---- from any thread
   [[nodiscard]] bool MustLeak() const { return owner_.MustLeak(); }
+  [[nodiscard]] bool IsOnPinnedThread() const { return seat_.IsOnPinnedThread(); }
   void Stop();
   // One attempt, if this server leads.
   void HandOver(NodeId to);
@@ -66,8 +69,8 @@ class RunningServer final : private net::TurnHandler {
   std::optional<Status> outcome_ PAXOS_GUARDED_BY(mutex_);
 
   const std::shared_ptr<HostedGroup> hosted_;  // may be null
-  ServerThreads threads_;
-  net::detail::Loop& loop_ = threads_.loop();
+  Seat seat_;
+  net::detail::Loop& loop_ = seat_.loop();
   const Log log_;
   ReplayProgress replay_;  // a group's is in `hosted_`
 

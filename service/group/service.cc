@@ -123,10 +123,12 @@ Result<std::unique_ptr<Service>> Service::Start(const detail::LaunchOptions& opt
   own.servers = servers;
   own.timeout = options.call_timeout;
   own.log = detail::WithoutExceptions(options.log);
-  own.io = options.io;
+  boost::asio::io_context* const reactor = service->server_->io_for_own_client();
+  own.io = reactor != nullptr ? reactor : options.io;
   own.on_session = options.on_session;
   own.call_bytes_max = detail::CallBytesMax(options, setup.alpha);
-  if (Status opened = service->Open(own, setup.cluster, service->server_->near_port());
+  if (Status opened = service->Open(own, setup.cluster, service->server_->near_port(),
+                                    reactor != nullptr ? Closing::kWaits : Closing::kAtOnce);
       !opened.ok())
     return opened;
   service->server_->Start(
@@ -159,8 +161,14 @@ Service::Service() = default;
 
 // Its client goes first, since it needs a server to close its session.
 Service::~Service() {
+  if (server_ == nullptr) return;
+  if (server_->MustLeak()) {
+    std::ignore = server_.release();
+    return;
+  }
+  const bool is_outside_its_callbacks = !server_->IsOnPinnedThread();
+  PAXOS_CHECK("SERVICE", is_outside_its_callbacks);
   Close();
-  if (server_ != nullptr && server_->MustLeak()) std::ignore = server_.release();
 }
 
 NodeStatus Service::status() const { return server_->status(); }

@@ -1,5 +1,7 @@
 #include "quorate/host.h"
 
+#include <sched.h>
+
 #include <algorithm>
 #include <csignal>
 #include <optional>
@@ -59,6 +61,25 @@ HostOptions CompletedForHost(HostOptions options) {
   return options;
 }
 
+// The call fails on a machine with more cores than the set holds.
+std::size_t UsableCores() {
+  cpu_set_t cores{};
+  if (::sched_getaffinity(0, sizeof cores, &cores) != 0) return CPU_SETSIZE;
+  return static_cast<std::size_t>(CPU_COUNT(&cores));
+}
+
+detail::Environment::Sizes SizesOf(const HostOptions& options) {
+  // Each takes five of the descriptors that a host sets aside for itself.
+  constexpr std::size_t kReactorsByDefaultMax = 16;
+  return {.reactors = options.reactors > 0
+                          ? options.reactors
+                          : std::min({UsableCores(), options.groups_max, kReactorsByDefaultMax}),
+          .loops = options.loop_threads,
+          .machines = options.machine_threads,
+          .disks = options.disk_threads,
+          .background = options.background_threads};
+}
+
 Status AboutGroup(const std::string& group, const Status& status) {
   return status.Annotate("group " + net::detail::WithoutControls(group));
 }
@@ -71,8 +92,8 @@ class Host::Running {
       : options_(options),
         self_(std::move(self)),
         directory_(options.directory),
-        threads_(std::make_shared<detail::HostThreads>(options)),
-        loop_(&threads_->reactors.first().io()) {}
+        environment_(std::make_shared<detail::Environment>(SizesOf(options))),
+        loop_(&environment_->first_reactor().io()) {}
   ~Running() {
     groups_->Stop();
     if (gossip_) gossip_->Stop();
@@ -247,13 +268,13 @@ class Host::Running {
   detail::HostDirectory directory_;
   const std::unique_ptr<storage::detail::TableFiles> tables_ =
       std::make_unique<storage::detail::TableFiles>(detail::kTableDescriptors);
-  const std::shared_ptr<detail::HostThreads> threads_;
+  const std::shared_ptr<detail::Environment> environment_;
   const std::shared_ptr<detail::HostGroups> groups_ = std::make_shared<detail::HostGroups>();
   detail::HostJournal journal_{options_, directory_};
   paxos::detail::Mutex refusing_;  // so that an older register cannot come last
   const std::shared_ptr<net::detail::RetiredNames> retired_ =
       std::make_shared<net::detail::RetiredNames>();
-  detail::HostRegister known_{directory_.RegisterPath(), threads_->small_files,
+  detail::HostRegister known_{directory_.RegisterPath(), environment_->small_files(),
                               detail::WithoutExceptions(options_.log), [this] {
                                 RefuseRetired();
                                 EndWhatHasEnded();
@@ -263,7 +284,7 @@ class Host::Running {
   std::optional<detail::HostNetwork> network_{std::in_place, loop_.runtime(), options_, self_,
                                               retired_};
   const detail::Launcher launcher_{
-      {options_, self_, directory_, known_, journal_, *network_, *groups_, *tables_, threads_}};
+      {options_, self_, directory_, known_, journal_, *network_, *groups_, *tables_, environment_}};
   const std::unique_ptr<detail::Supervisor> supervisor_ =
       options_.make_machine ? std::make_unique<detail::Supervisor>(launcher_) : nullptr;
   std::optional<detail::HostPort> port_;

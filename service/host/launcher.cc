@@ -66,7 +66,7 @@ Result<LaunchOptions> Launcher::Take(const std::string& group, const ServiceOpti
   LaunchOptions options(OptionsOf(group, given));
   auto hosted = host_.groups.Take(
       group,
-      std::make_unique<HostedGroup>(group, host_.threads, host_.network.PortsFor(options.tls),
+      std::make_unique<HostedGroup>(group, host_.environment, host_.network.PortsFor(options.tls),
                                     host_.journal.for_groups(), host_.tables),
       check_room);
   if (!hosted) return hosted.error().WithoutEffect();

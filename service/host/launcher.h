@@ -33,7 +33,7 @@ class Launcher {
     HostNetwork& network;
     HostGroups& groups;
     storage::detail::TableFiles& tables;
-    std::shared_ptr<HostThreads> threads;
+    std::shared_ptr<Environment> environment;
   };
   enum class Use : std::uint8_t { kFiles, kServer };
 

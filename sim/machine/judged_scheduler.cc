@@ -49,11 +49,24 @@ void JudgedScheduler::Turn(Instant now) {
     if (backlog_) backlog_->OnDrained(now, TimeInQuestions());
     dispatcher_.EndTurn(now);
   } while (EndIfDue());
-  if (!server_.node().failed()) JudgeTurn();
+  if (server_.node().failed()) return;
+  JudgeTurn();
+  if (pace_ != nullptr && !then_ && ++free_turns_ == slicing_.turns_per_absence) GoAway();
+}
+
+void JudgedScheduler::GoAway() {
+  free_turns_ = 0;
+  slices_.OnBegin(now_, {});
+  real_.OnThreadAway(now_);
+  if (backlog_) backlog_->OnSliceBegin(table_);
+  if (slicing_.plain != nullptr) slicing_.plain->Hit(MachineMark::kThreadAway);
+  is_away_ = true;
+  then_ = [this] { real_.OnThreadBack(); };
+  due_ = now_ + pace_->BeginLoan();
 }
 
 void JudgedScheduler::Drain() {
-  if (slicing_.mode != SliceMode::kInline) return dispatcher_.Drain(now_);
+  if (slicing_.mode != SliceMode::kInline || is_away_) return dispatcher_.Drain(now_);
   if (pace_ != nullptr) pace_->BeginInlineSlice();
   slices_.Work([this] { dispatcher_.Drain(now_); });
   questions_.OnSliceEnd();
@@ -82,7 +95,10 @@ bool JudgedScheduler::IsSliceOver() {
 bool JudgedScheduler::EndIfDue() {
   if (!then_ || (pace_ != nullptr ? !pace_->IsLoanDue() : now_ < due_)) return false;
   if (work_) slices_.Work(std::exchange(work_, {}));
-  slices_.End(now_, std::exchange(then_, {}));
+  if (std::exchange(is_away_, false))
+    slices_.EndAbsence(std::exchange(then_, {}));
+  else
+    slices_.End(now_, std::exchange(then_, {}));
   questions_.OnSliceEnd();
   due_ = kNever;
   return true;
@@ -98,7 +114,7 @@ SliceJudge::Waiting JudgedScheduler::WhatWaits() const {
 // What a slice is for shows only in its work.
 std::optional<Duration> JudgedScheduler::TimeInQuestions() const {
   if (slicing_.mode == SliceMode::kInline || work_) return std::nullopt;
-  const bool is_answering = slices_.work() == SliceWork::kQuestions;
+  const bool is_answering = !is_away_ && slices_.work() == SliceWork::kQuestions;
   return slices_.in_questions() +
          (is_answering ? now_ - slices_.since().value_or(now_) : Duration{});
 }

@@ -25,6 +25,8 @@ struct Slicing {
   // Each question is said to hold so many more bytes, so that a few reach the bounds.
   std::size_t question_ballast = 0;
   std::uint64_t reads_per_turn = UINT64_MAX;
+  // With a SlowMachine, its thread goes away after each so many turns without a slice. 0: never.
+  std::uint64_t turns_per_absence = 0;
   MachineJudge* plain = nullptr;  // null: nothing is compared with the chosen log
 };
 
@@ -57,6 +59,7 @@ class JudgedScheduler final : private paxos::detail::QuestionObserver {
 
   void Drain();
   void Begin(std::function<void()> slice, std::function<void()> then);
+  void GoAway();
   bool IsSliceOver();
   bool EndIfDue();
   [[nodiscard]] SliceJudge::Waiting WhatWaits() const;
@@ -78,7 +81,9 @@ class JudgedScheduler final : private paxos::detail::QuestionObserver {
   std::map<SliceWork, Duration> stalls_;
   Instant now_{};
   std::uint64_t reads_ = 0;  // in this turn
-  // ---- the running slice
+  std::uint64_t free_turns_ = 0;
+  // ---- the running slice, or the absence of the thread
+  bool is_away_ = false;
   std::function<void()> work_;
   std::function<void()> then_;
   Instant due_ = kNever;

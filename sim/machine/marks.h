@@ -32,13 +32,14 @@ enum class MachineMark : std::uint8_t {
   kDamagedDatabase,
   kLevelRisesInSlice,
   kRenewedAhead,
+  kThreadAway,
   kNewCallRefused,
   kNewCallServed,
   kWentBack,
   kFormerRefused,
 };
 
-inline constexpr std::array<NamedMark<MachineMark>, 27> kMachineMarks = {{
+inline constexpr std::array<NamedMark<MachineMark>, 28> kMachineMarks = {{
     {MachineMark::kCallRepeated, {"call-repeated", "a call stands in the log twice"}},
     {MachineMark::kCallWaits, {"call-waits", "Apply leaves a call without a reply"}},
     {MachineMark::kLateReply, {"late-reply", "the machine answers a call that has waited"}},
@@ -78,6 +79,7 @@ inline constexpr std::array<NamedMark<MachineMark>, 27> kMachineMarks = {{
      {"level-rises-in-slice", "one slice applies commands of two levels (U1)"}},
     {MachineMark::kRenewedAhead,
      {"renewed-ahead", "a keep-alive is confirmed before its Renew is applied (T1)"}},
+    {MachineMark::kThreadAway, {"machine-held-up", "a sync or a callback holds up the machine"}},
     // ---- only for two versions of a machine
     {MachineMark::kNewCallRefused,
      {"new-call-refused", "a call of the new version comes before the upgrade is over (U3)"}},

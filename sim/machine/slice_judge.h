@@ -38,6 +38,11 @@ class SliceJudge {
   void Work(const std::function<void()>& work);
   void OnAllowed() { is_allowed_ = true; }
   void End(Instant now, const std::function<void()>& then);
+  // What has begun was no slice, but an absence of the machine's thread.
+  void EndAbsence(const std::function<void()>& then) {
+    since_.reset();
+    then();
+  }
 
   // ---- from the machine
   void OnUse() const;

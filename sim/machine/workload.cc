@@ -122,6 +122,7 @@ std::unique_ptr<Program> MachineWorkload::Start(const Seams& seams) {
   if (is_slow_) {
     slicing.question_ballast = random.Below(5) << 20;
     slicing.reads_per_turn = LogUniform(random, 1, 16);
+    if (random.Chance(1, 2)) slicing.turns_per_absence = LogUniform(random, 4, 64);
   }
   const detail::MakeMachine& make = seams.is_former ? unopened_.former.make : unopened_.make;
   std::unique_ptr<ServiceMachine> machine =

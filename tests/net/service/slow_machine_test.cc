@@ -147,6 +147,45 @@ TEST_F(SlowServiceTest, TheMachineAndOnLeadKeepToOneThread) {
   EXPECT_EQ(threads.size(), 1U);
 }
 
+TEST_F(SlowServiceTest, ACallbackThatBlocksDeposesNobodyAndLeavesTheMachineItsThread) {
+  std::map<std::thread::id, int> calls;
+  std::mutex mutex;
+  const Tally::Other block = std::exchange(other_, [&](std::string_view /*bytes*/) {
+    const std::lock_guard lock(mutex);
+    ++calls[std::this_thread::get_id()];
+    return "noted";
+  });
+  const char leader = FoundThree();
+  const auto client = ClientOf(leader);
+  const Ballot ballot = client->AskForStatus().get()->promised;
+  services_[leader]->Call("note", [&](const Result<std::string>& /*reply*/) { block(""); });
+  AwaitRuns(1);
+  const Future<std::string> later = client->Call("note");
+  // On a crowded machine, the callback may have been given another thread.
+  const Result<std::string> answer = ClientOf(leader)->Ask("sum", seconds{3}).get();
+  EXPECT_TRUE(Says(answer ? "or for a callback" : MessageOf(answer), "or for a callback"));
+  EXPECT_EQ(client->AskForStatus().get()->promised, ballot);
+  Release();
+  EXPECT_EQ(*later.get(), "noted");
+  services_.clear();
+  EXPECT_EQ(calls.size(), 3U);
+}
+
+TEST_F(SlowServiceTest, WhatTheMachineThrowsAfterTheLastTurnIsStillTold) {
+  options_.tuning.stop_time_max = std::chrono::milliseconds{1};
+  other_ = [block = other_](std::string_view bytes) -> std::string {
+    throw std::runtime_error("too " + block(bytes));
+  };
+  Found("a");
+  Service& service = *services_[Leader()];
+  service.Call("slow", [](const Result<std::string>& /*reply*/) {});
+  AwaitRuns(1);
+  service.Stop();
+  while (service.status().role == NodeRole::kLeader) std::this_thread::yield();
+  Release();
+  EXPECT_TRUE(Says(service.Wait().message(), "too late"));
+}
+
 TEST_F(SlowServiceTest, WithoutAStandbyThreadTheServerWaitsForItsMachine) {
   options_.has_standby_thread = false;
   Found("a");
