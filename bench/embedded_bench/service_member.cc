@@ -43,6 +43,10 @@ class ServiceMember {
       is_leading_ = fence.has_value();
       FillIdleLanes(paxos::net::Now());
     };
+    options.on_lead_lost = [this] {
+      const std::lock_guard lock(mutex_);
+      is_leading_ = false;
+    };
     const auto service = Service::Start(options, std::make_unique<TallyService>(tally_));
     if (!service) return service.error();
     CallThrough(service->get());
