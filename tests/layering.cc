@@ -1,6 +1,7 @@
 #include "tests/layering.h"
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <optional>
 #include <regex>
@@ -20,7 +21,7 @@ struct Part {
 
 // The libraries, and the folders of each, from the bottom up. A file includes only from its own
 // folder and from lower ones. storage/ is one folder.
-const Strings kOrder = {
+constexpr std::array kOrder = {
     "paxos/base/",      "paxos/codec/",    "paxos/core/",      "paxos/log/",
     "paxos/election/",  "paxos/upgrade/",  "paxos/view/",      "paxos/members/",
     "paxos/compare/",   "paxos/reads/",    "paxos/snapshots/", "paxos/catch_up/",
@@ -217,7 +218,7 @@ bool Matches(std::string_view text, const std::regex& pattern) {
 // Its place in kOrder, if it has one.
 std::optional<std::ptrdiff_t> RankOf(std::string_view home) {
   const auto folder =
-      std::ranges::find_if(kOrder, [&](const std::string& each) { return home.starts_with(each); });
+      std::ranges::find_if(kOrder, [&](const char* each) { return home.starts_with(each); });
   return folder == kOrder.end() ? std::nullopt : std::optional(folder - kOrder.begin());
 }
 

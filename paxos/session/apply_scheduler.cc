@@ -247,7 +247,8 @@ void ApplyScheduler::TellWhoWaits() {
     if (const auto asker = questions_.running()) waiting.insert(*asker);
   }
   if (keeps_all || !is_slice_long) {
-    for (const ConnectionId each : questions_.WaitingSince(long_ago)) waiting.insert(each);
+    for (const ConnectionId each : questions_.WaitingSince(is_slice_long ? now_ : long_ago))
+      waiting.insert(each);
   }
   if (keeps_all && (is_slice_long || node_.backlog().wait >= kBetweenNotices)) {
     calls_.requests().ForEach([&](const PendingRequest& each) {

@@ -276,6 +276,11 @@ void CallJudge::OnThrown(CommandIndex index, std::size_t number, const std::stri
        "for " + TextOf(index, step) + ", the machine on " + Caller() + " throws " + exception);
 }
 
+void CallJudge::OnAnotherThread() const {
+  const os::InKernel in_kernel;
+  if (world_.has_lone_services) Fail("THREAD", Caller() + " calls its machine on a second thread");
+}
+
 void CallJudge::OnOwnShapes(const Levels& levels, std::uint32_t understood) {
   std::optional<Time>& upgraded_at = world_.groups[group_].upgraded_at;
   const Server* server = CallingServer();

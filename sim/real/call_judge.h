@@ -12,6 +12,7 @@
 //   CHECK     MachineTest::check finds a rule broken.
 //   THROWS    The machine throws at a command.
 //   U3        The time of day falls or differs, or a new call is refused after the upgrade.
+//   THREAD    A lone service calls its machine on a second thread.
 //   FORGOT    A cluster is restored without a call that its backup or its survivors must have.
 //
 // With two versions of the machine, copies that reply differently end no run. That is noted in the
@@ -70,6 +71,7 @@ class CallJudge {
   void OnInput(const ApplyContext& command, std::size_t number, const Input& input);
   void OnOutput(CommandIndex index, std::size_t number, const CallOutcome& outcome);
   void OnThrown(CommandIndex index, std::size_t number, const std::string& exception);
+  void OnAnotherThread() const;
   // Such events may push the ids of calls out of what the servers keep.
   void OnOwnEvents() { has_own_events_ = true; }
   [[nodiscard]] bool has_own_events() const { return has_own_events_; }

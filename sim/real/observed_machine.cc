@@ -1,6 +1,7 @@
 #include "sim/real/observed_machine.h"
 
 #include <cstring>
+#include <thread>
 
 #include "paxos/disk_state.h"
 #include "sim/audit/mistakes.h"
@@ -104,6 +105,7 @@ class ObservedMachine final : public ServiceMachine {
   }
   [[nodiscard]] std::string AnswerAtLevels(const Levels& levels,
                                            std::string_view question) const override {
+    NoteThread();
     return real_->AnswerAtLevels(levels, question);
   }
   [[nodiscard]] std::optional<bool> CanRead(std::uint32_t level,
@@ -113,15 +115,24 @@ class ObservedMachine final : public ServiceMachine {
   [[nodiscard]] bool MeansUnreadable(std::string_view reply) const override {
     return real_->MeansUnreadable(reply);
   }
-  [[nodiscard]] bool NeedsUsers(const Levels& at) const override { return real_->NeedsUsers(at); }
+  [[nodiscard]] bool NeedsUsers(const Levels& at) const override {
+    NoteThread();
+    return real_->NeedsUsers(at);
+  }
   [[nodiscard]] std::uint32_t UnderstoodLevel() const override { return real_->UnderstoodLevel(); }
   [[nodiscard]] bool HasEqualSnapshots() const override { return real_->HasEqualSnapshots(); }
   void TellMistakesTo(const std::function<void(const std::string&)>& tell) override {
     real_->TellMistakesTo(tell);
   }
-  [[nodiscard]] std::optional<LogTime> NextTickDue() const override { return real_->NextTickDue(); }
+  [[nodiscard]] std::optional<LogTime> NextTickDue() const override {
+    NoteThread();
+    return real_->NextTickDue();
+  }
   [[nodiscard]] bool IsRevoked(SessionId id) const override { return real_->IsRevoked(id); }
-  [[nodiscard]] bool MayRevoke() const override { return real_->MayRevoke(); }
+  [[nodiscard]] bool MayRevoke() const override {
+    NoteThread();
+    return real_->MayRevoke();
+  }
   [[nodiscard]] std::size_t WeightOf(SessionId id) const override { return real_->WeightOf(id); }
   bool DropsStrayReply(const LateReply& reply) override { return real_->DropsStrayReply(reply); }
   void TakeEvents(std::vector<EmittedEvent>& events) override {
@@ -144,6 +155,12 @@ class ObservedMachine final : public ServiceMachine {
  private:
   enum class Function : std::uint8_t { kBefore, kApply, kCancel, kEnd, kExpire, kTick, kShapes };
 
+  void NoteThread() const {
+    const std::thread::id here = std::this_thread::get_id();
+    const std::thread::id last = std::exchange(thread_, here);
+    if (judge_ != nullptr && last != std::thread::id{} && last != here) judge_->OnAnotherThread();
+  }
+
   void NoteShapes(std::string_view agreed) {
     shapes_are_own_ = agreed == real_->Shapes();
     if (!agreed.empty() && judge_ != nullptr) judge_->OnShapes();
@@ -159,6 +176,7 @@ class ObservedMachine final : public ServiceMachine {
                    decltype(Input::call) call = {}, std::optional<CallJudge::Id> request = {},
                    decltype(Input::shapes) shapes = {}) {
     if (judge_ == nullptr) return give(*real_);
+    NoteThread();
     const std::size_t number = inputs_++;
     judge_->OnInput(command_, number,
                     {Mix(arguments, static_cast<std::uint64_t>(function)), give, call, request,
@@ -179,6 +197,7 @@ class ObservedMachine final : public ServiceMachine {
   bool shapes_are_own_ = real_->Shapes().empty();
   ApplyContext command_;
   std::size_t inputs_ = 0;  // of that command
+  mutable std::thread::id thread_;
 };
 
 }  // namespace

@@ -20,6 +20,7 @@ using service::Service;
 class Services final : public MachineDeployment {
  public:
   Services(World& world, MachineTest<> test) : MachineDeployment(world, std::move(test), 1) {
+    world.has_lone_services = true;
     world.has_read_replica = world.is_plain() && !world.has_sole_voter &&
                              world.plan.chance.Of(Subject::kSwarm, 110).Chance(1, 3);
   }

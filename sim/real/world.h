@@ -154,11 +154,12 @@ struct World {
   const Server* only_reached = nullptr;  // if such a fault leaves them no other
   bool has_two_versions = false;
   bool is_level_held = false;
-  std::size_t voters_min = 3;      // that a group has had
-  std::string difference;          // between the versions
-  bool has_sole_voter = false;     // set it before the deployment is made
-  bool has_disasters = false;      // set it before the deployment is made
-  bool is_fleet = false;           // likewise
+  std::size_t voters_min = 3;   // that a group has had
+  std::string difference;       // between the versions
+  bool has_sole_voter = false;  // set it before the deployment is made
+  bool has_disasters = false;   // set it before the deployment is made
+  bool is_fleet = false;        // likewise
+  bool has_lone_services = false;
   bool has_read_replica = false;   // its last server
   std::deque<Disaster> disasters;  // that the cluster has outlived
   int fleet_losses = 0;            // the workload `fleet` restores groups within one instance

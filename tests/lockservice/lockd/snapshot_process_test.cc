@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 
+#include "paxos/levels.h"
 #include "tests/lockservice/process_cluster.h"
 #include "tests/rig/disk_faults.h"
 

@@ -9,6 +9,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
+#include <thread>
 
 #include "quorate/admin.h"
 #include "quorate/host.h"
@@ -34,7 +35,10 @@ class GuestTest : public ServiceCluster {
     waitpid(child, &status, 0);
     return status;
   }
-  static int Rest() { return pause(); }
+  // ThreadSanitizer runs a signal's handler only at a later call.
+  static int Rest() {
+    for (;;) std::this_thread::sleep_for(std::chrono::milliseconds{10});
+  }
 };
 
 TEST_F(GuestTest, AChangeOfTheWorkingDirectoryDoesNotMoveTheData) {

@@ -67,10 +67,9 @@ int mkdir(const char* path, mode_t mode) noexcept { return mkdirat(AT_FDCWD, pat
 // The real name is drawn by the system, and must not get into what a server sends.
 char* getcwd(char* into, size_t size) noexcept {
   if (!IsSimulated()) return PAXOS_REAL(getcwd)(into, size);
-  constexpr std::string_view kHere = "/proc/self/cwd";
-  if (into == nullptr) return strdup(kHere.data());
-  if (size > kHere.size())
-    return static_cast<char*>(std::memcpy(into, kHere.data(), kHere.size() + 1));
+  constexpr char kHere[] = "/proc/self/cwd";
+  if (into == nullptr) return strdup(kHere);
+  if (size >= sizeof kHere) return static_cast<char*>(std::memcpy(into, kHere, sizeof kHere));
   errno = ERANGE;
   return nullptr;
 }
