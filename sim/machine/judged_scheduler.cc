@@ -36,7 +36,7 @@ void JudgedScheduler::OnAdmission(ConnectionId connection, std::size_t bytes, bo
 
 void JudgedScheduler::OnAsked(const Asker& asker, std::size_t bytes) {
   on_asked_(asker);
-  questions_.OnAsked(asker, bytes);
+  questions_.OnAsked(asker, bytes, slices_.since().has_value());
 }
 
 void JudgedScheduler::Turn(Instant now) {

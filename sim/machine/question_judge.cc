@@ -25,16 +25,18 @@ bool QuestionJudge::Admits(ConnectionId connection, std::size_t bytes) {
   return true;
 }
 
-void QuestionJudge::OnAsked(const Asker& asker, std::size_t bytes) {
+void QuestionJudge::OnAsked(const Asker& asker, std::size_t bytes, bool is_in_slice) {
   std::erase_if(open_, [](const Open& each) { return each.has_run && each.is_told; });
-  if (HasRoom(open_, asker.connection)) return open_.push_back({asker, bytes});
+  if (HasRoom(open_, asker.connection))
+    return open_.push_back({.asker = asker, .bytes = bytes, .has_missed_slice = is_in_slice});
   to_refuse_ = asker;
 }
 
 void QuestionJudge::OnRuns(const Asker& asker) {
   std::set<ConnectionId> waiting;
   for (Open& each : open_) {
-    if (each.has_run || !waiting.insert(each.asker.connection).second) continue;
+    if (each.has_run || each.has_missed_slice || !waiting.insert(each.asker.connection).second)
+      continue;
     if (each.asker.connection == asker.connection) {
       PAXOS_CHECK("INV-40", each.asker == asker, self_, asker.request, each.asker.request);
       each.has_run = true;
@@ -71,6 +73,7 @@ void QuestionJudge::OnSliceEnd() {
   for (const Open& each : open_)
     PAXOS_CHECK("INV-40", each.has_run == each.is_told, self_, each.asker.request);
   std::erase_if(open_, [](const Open& each) { return each.has_run; });
+  for (Open& each : open_) each.has_missed_slice = false;
   admitted_.clear();
   silent_since_.clear();
 }

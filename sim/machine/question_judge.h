@@ -24,7 +24,7 @@ class QuestionJudge {
 
   // Returns what ApplyScheduler::Admit must say during a slice.
   bool Admits(ConnectionId connection, std::size_t bytes);
-  void OnAsked(const Asker& asker, std::size_t bytes);
+  void OnAsked(const Asker& asker, std::size_t bytes, bool is_in_slice);
   void OnRuns(const Asker& asker);
   void OnTold(const Asker& to, const SessionAnswer& answer);
   void OnDisconnect(ConnectionId connection);
@@ -39,6 +39,7 @@ class QuestionJudge {
   struct Open {
     Asker asker{};
     std::size_t bytes = 0;
+    bool has_missed_slice = false;  // a local question may come when the slice has chosen its own
     bool has_run = false;
     bool is_told = false;
     std::set<ConnectionId> passed_by{};  // while it was its connection's next
