@@ -240,6 +240,8 @@ class Cluster:
         wait_until(lambda: self.lockctl("history", "-").returncode == 0, "the level of the log")
         chosen = next(each["chosen_prefix"] for each in self.statuses() if each["name"] == leader.name)
         wait_until(lambda: all(each["chosen_prefix"] >= chosen for each in self.statuses()), "followers")
+        # A restored log has that level from the start, and is raised to the floor only later.
+        wait_until(lambda: "the cluster is just starting" not in json.dumps(self.statuses()), "open doors")
 
     def forward(self, kind: str) -> int:
         """The port of a load balancer, which gives each connection to the next server that takes it."""
