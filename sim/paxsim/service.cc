@@ -207,6 +207,9 @@ WorkloadKind ServiceKind() {
   for (Figure& figure : kind.figures)
     figure.if_none.clear();  // a few mixed seeds may apply no call
   kind.figures.front().median_min = 50;
+  using enum MachineMark;
+  for (const MachineMark of_versions : {kNewCallRefused, kNewCallServed, kWentBack, kFormerRefused})
+    kind.marks_of_others.Hit(static_cast<std::size_t>(of_versions));
   return kind;
 }
 

@@ -78,7 +78,8 @@ std::size_t FuzzTotals::MissingMarks() const {
   for (std::size_t kind = 0; kind < of_kinds_.size(); ++kind) {
     if (seeds_of_kinds_[kind] == 0) continue;
     const WorkloadKind& ran = workloads_.kinds()[kind];
-    for (std::size_t i = 0; i < ran.marks.size(); ++i) wanted.Hit(workloads_.MarksBefore(ran) + i);
+    for (std::size_t i = 0; i < ran.marks.size(); ++i)
+      if (!ran.marks_of_others.Has(i)) wanted.Hit(workloads_.MarksBefore(ran) + i);
   }
   std::size_t missing = 0;
   for (std::size_t mark = 0; mark < marks_.size(); ++mark)

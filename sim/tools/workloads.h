@@ -49,6 +49,8 @@ struct WorkloadKind {
   // In place of `make`, for a workload that brings its own world (sim/real/). Such a run has lines
   // of text for its events, so it cannot be recorded or drawn.
   std::function<SeedResult(const Recipe&, const RunAudience&)> run{};
+  // Those of `marks` that only another kind with the same table can hit.
+  MarkSet marks_of_others{};
 };
 
 // As a recipe's workload: the one that its seed draws, the same wherever it is run: many seeds,
