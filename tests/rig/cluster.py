@@ -238,7 +238,9 @@ class Cluster:
             return
         # Servers refuse a watch before the level is raised.
         wait_until(lambda: self.lockctl("history", "-").returncode == 0, "the level of the log")
-        chosen = next(each["chosen_prefix"] for each in self.statuses() if each["name"] == leader.name)
+        # On a busy machine, a server may miss one inquiry.
+        own = wait_until(lambda: [each for each in self.statuses() if each["name"] == leader.name], "status")
+        chosen = own[0]["chosen_prefix"]
         wait_until(lambda: all(each["chosen_prefix"] >= chosen for each in self.statuses()), "followers")
         # A restored log has that level from the start, and is raised to the floor only later.
         wait_until(lambda: "the cluster is just starting" not in json.dumps(self.statuses()), "open doors")
