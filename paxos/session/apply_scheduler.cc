@@ -234,14 +234,13 @@ void ApplyScheduler::ConfirmRenewals() {
 
 // A follower keeps only the client whose question runs. Its other clients do better elsewhere. But
 // a read replica keeps all [M2]: it is there so that their questions do not hold up the voters.
-// That is no reason to keep them while it is not their questions that they wait for.
 void ApplyScheduler::TellWhoWaits() {
   const Instant long_ago = now_ - kBetweenNotices;
   const bool is_slice_long = is_busy_ && slice_.since <= long_ago;
   const Replica& replica = node_.replica();
   const bool is_read_replica =
       replica.configurations().newest().IsReadReplica(replica.options().self);
-  const bool keeps_all = calls_.IsLeading() || (is_read_replica && !is_away_);
+  const bool keeps_all = calls_.IsLeading() || is_read_replica;
   std::set<ConnectionId> waiting;
   if (is_slice_long && IsAnswering()) {
     if (const auto asker = questions_.running()) waiting.insert(*asker);

@@ -247,8 +247,13 @@ void Group::TellOfMembers() {
     ports_.SendToAll(MembersNews());
   }
   const bool is_first = !std::exchange(has_told_members_, true);
-  if (placement_ && (has_changed || is_first)) placement_->OnMembers();
-  if (on_members_ && (has_changed || is_first)) on_members_(node().members(net::Now()));
+  if (!has_changed && !is_first) return;
+  const Replica& replica = node().replica();
+  const bool is_read_replica =
+      replica.configurations().newest().IsReadReplica(replica.options().self);
+  if (lend_) disk_->LendThread(is_read_replica ? nullptr : lend_);
+  if (placement_) placement_->OnMembers();
+  if (on_members_) on_members_(node().members(net::Now()));
 }
 
 // An address that this server has had before may be another server's.

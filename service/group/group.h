@@ -63,7 +63,9 @@ class Group final : private ClientPortEvents, private detail::DispatcherOwner {
   [[nodiscard]] Shell& shell() { return shell_; }
   [[nodiscard]] std::shared_ptr<detail::NearPort> near_port() const { return ports_.near(); }
   [[nodiscard]] paxos::detail::ApplyScheduler& scheduler() { return apply_; }
-  [[nodiscard]] storage::LevelDbStorage& disk() { return *disk_; }
+  // Before the first turn. As LevelDbStorage::LendThread, but not while it is a read replica [M2],
+  // whose questions no sync may hold up.
+  void LendThread(storage::Lend lend) { lend_ = std::move(lend); }
 
  private:
   class Loop final : public net::NodeLoop {
@@ -133,6 +135,7 @@ class Group final : private ClientPortEvents, private detail::DispatcherOwner {
   const bool is_restored_founder_;
   const bool has_own_transport_;
   std::function<std::string()> machine_complaint_;
+  storage::Lend lend_;
   const std::unique_ptr<storage::LevelDbStorage> disk_;
   Shell shell_;
   detail::Dispatcher dispatcher_;

@@ -106,7 +106,7 @@ Status RunningServer::OpenHere(const LaunchOptions& options, const Setup& setup)
   if (!server) return server.error();
   server_ = *std::move(server);
   server_->WatchMachineBy([this] { return machine_->Complaint(); });
-  if (seat_.Drive(server_->scheduler(), server_->disk())) machine_->OnStandbyThread();
+  if (seat_.Drive(*server_)) machine_->OnStandbyThread();
   machine_->OnStarted();
   server_->shell().LogSlowTurns();
   if (options.stops_at_signals)

@@ -7,7 +7,6 @@
 #include "net/service/future.h"
 #include "paxos/disk_state.h"
 #include "service/group/hosted_group.h"
-#include "storage/leveldb_storage.h"
 
 namespace paxos::service::detail {
 namespace {
@@ -65,7 +64,8 @@ void Seat::RunAtMachine(const std::function<void()>& work) {
   done.get();
 }
 
-bool Seat::Drive(paxos::detail::ApplyScheduler& scheduler, storage::LevelDbStorage& disk) {
+bool Seat::Drive(Group& group) {
+  paxos::detail::ApplyScheduler& scheduler = group.scheduler();
   net::Runtime& runtime = loop_.runtime();
   net::detail::Tenant* const tenant = runtime.tenant();
   if (is_lone_ && !own_reactor_) return false;
@@ -83,7 +83,7 @@ bool Seat::Drive(paxos::detail::ApplyScheduler& scheduler, storage::LevelDbStora
   if (may_lend_thread_) {
     tenant->SetErrandPool(
         std::bind_front(&storage::detail::ThreadPool::Do, &environment_->disks()));
-    disk.LendThread(std::bind_front(&net::Runtime::RunErrand, &runtime));
+    group.LendThread(std::bind_front(&net::Runtime::RunErrand, &runtime));
   }
   return wants_errands_;
 }

@@ -21,8 +21,8 @@
 
 #include "net/loop/loop.h"
 #include "net/service/shell.h"
-#include "paxos/session/apply_scheduler.h"
 #include "service/group/environment.h"
+#include "service/group/group.h"
 #include "service/group/launch_options.h"
 
 namespace paxos::service::detail {
@@ -49,7 +49,7 @@ class Seat {
   // one, and else here.
   void RunAtMachine(const std::function<void()>& work);
   // From such work, before the loop starts. False: slices run within the turns.
-  bool Drive(paxos::detail::ApplyScheduler& scheduler, storage::LevelDbStorage& disk);
+  bool Drive(Group& group);
 
  private:
   void RunPinned(std::function<void()> work, std::function<void()> then);

@@ -123,7 +123,7 @@ std::optional<Duration> JudgedScheduler::TimeInQuestions() const {
 void JudgedScheduler::JudgeTurn() {
   slices_.OnTurnEnd(real_);
   const Instant wakeup = std::min(real_.next_wakeup(), server_.node().next_wakeup());
-  questions_.OnTurnEnd(now_, server_, slices_.since(), wakeup, is_away_);
+  questions_.OnTurnEnd(now_, server_, slices_.since(), wakeup);
   if (slices_.since() || wakeup <= now_ || server_.node().replica().IsPausingMachine()) return;
   const SliceJudge::Waiting waiting = WhatWaits();
   PAXOS_CHECK("INV-40", !waiting.commands && !waiting.questions,

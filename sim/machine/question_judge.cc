@@ -79,7 +79,7 @@ void QuestionJudge::OnSliceEnd() {
 }
 
 void QuestionJudge::OnTurnEnd(Instant now, const SessionServer& server,
-                              std::optional<Instant> slice, Instant wakeup, bool is_away) {
+                              std::optional<Instant> slice, Instant wakeup) {
   constexpr Duration kSilenceMax = milliseconds{200};
   PAXOS_CHECK("INV-40", !to_refuse_, Verbatim{"a question without room is not refused"}, self_);
   const std::set<ConnectionId> noticed = std::exchange(noticed_, {});
@@ -90,7 +90,7 @@ void QuestionJudge::OnTurnEnd(Instant now, const SessionServer& server,
   std::set<ConnectionId> waiting;
   for (const Open& each : open_) waiting.insert(each.asker.connection);
   const Configuration& members = server.node().replica().configurations().newest();
-  if (!server.IsLeading() && (is_away || !members.IsReadReplica(self_))) {
+  if (!server.IsLeading() && !members.IsReadReplica(self_)) {
     PAXOS_CHECK("INV-40", noticed.size() <= 1, Verbatim{"a busy follower keeps its clients"},
                 self_);
     return;

@@ -31,7 +31,7 @@ class QuestionJudge {
   void OnSliceEnd();
   // `slice` is when the running slice began.
   void OnTurnEnd(Instant now, const SessionServer& server, std::optional<Instant> slice,
-                 Instant wakeup, bool is_away);
+                 Instant wakeup);
 
   [[nodiscard]] bool IsAnyWaiting() const { return !open_.empty(); }
 
