@@ -8,7 +8,30 @@
 #include <system_error>
 #include <utility>
 
+#ifdef __SANITIZE_THREAD__
+extern "C" void AnnotateIgnoreWritesBegin(const char* file, int line);
+extern "C" void AnnotateIgnoreWritesEnd(const char* file, int line);
+#endif
+
 namespace paxos::net::detail {
+namespace {
+
+// Asio hands a new descriptor's state to the thread in epoll_wait through the kernel, which
+// ThreadSanitizer takes for a race. Even a suppressed report holds the loop up for a second.
+template <class Waiter>
+boost::system::error_code AssignTo(Waiter& waiter, int fd) {
+  boost::system::error_code refused;
+#ifdef __SANITIZE_THREAD__
+  AnnotateIgnoreWritesBegin(__FILE__, __LINE__);
+#endif
+  waiter.assign(fd, refused);
+#ifdef __SANITIZE_THREAD__
+  AnnotateIgnoreWritesEnd(__FILE__, __LINE__);
+#endif
+  return refused;
+}
+
+}  // namespace
 
 // From any thread.
 class Descriptors::ReadyQueue {
@@ -81,9 +104,7 @@ struct Descriptors::Entry : std::enable_shared_from_this<Entry> {
   // loop at once, for nothing. If the kernel refuses, waits end at once and this is tried again.
   void RegisterAnew() {
     waiter.release();
-    boost::system::error_code refused;
-    waiter.assign(fd, refused);
-    has_waited_to_write = refused.failed();
+    has_waited_to_write = AssignTo(waiter, fd).failed();
     for (Wait& wait : waits) wait.has_begun = false;
   }
 
@@ -168,9 +189,8 @@ Status Descriptor::Watch(Descriptors& loop, int fd, Function function) {
 void Descriptor::WatchOrThrow(Descriptors& loop, int fd, Function function) {
   Forget();
   auto entry = std::make_shared<Descriptors::Entry>(loop, std::move(function));
-  boost::system::error_code refused;
   entry->fd = fd;
-  entry->waiter.assign(fd, refused);
+  const boost::system::error_code refused = AssignTo(entry->waiter, fd);
   if (refused) throw std::system_error(refused.value(), std::system_category(), "watch");
   loop.watched_.insert(entry);
   entry_ = std::move(entry);

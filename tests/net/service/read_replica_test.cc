@@ -59,6 +59,7 @@ TEST_F(ServiceReplicaTest, M2_QuestionsWaitAtABusyReplicaOrFail) {
   std::promise<void> release;
   JoinReplica(std::make_unique<Tally>([gate = release.get_future().share()](
                                           std::string_view /*who*/) { return gate.wait(), "d"; }));
+  ASSERT_TRUE(Shows("read_replicas 1"));  // Join returns as soon as the leader knows that
   const auto first = ClientOf('d');
   const Future<std::string> running = first->Ask("who");
   EXPECT_TRUE(first->Call("add").get());  // its connection goes to the leader
