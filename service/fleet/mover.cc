@@ -59,11 +59,15 @@ Status Mover::Run() {
 
 // A group cannot agree on new addresses while most of its voters look for each other at the old
 // ones. And an address from ServiceOptions::moved would count more than the one agreed on.
+// Each host is asked anew, since its replica may have started after the survey.
 Status Mover::TellOfNewAddresses() const {
   const GroupInfo& group = survey_.groups.at(move_.group);
   for (const HostInfo& host : survey_.hosts) {
-    const ReplicaInfo* const replica = KeepsRegister(host) ? host.ReplicaOf(move_.group) : nullptr;
-    if (replica == nullptr || !replica->members || !host.has_factory) continue;
+    if (!KeepsRegister(host) || !host.has_factory || host.ReplicaOf(move_.group) == nullptr)
+      continue;
+    const Result<HostInfo> now = surveyor_.LinkTo(host)->Ask({move_.group});
+    const ReplicaInfo* const replica = now ? now->ReplicaOf(move_.group) : nullptr;
+    if (replica == nullptr || !replica->members) continue;
     Readdress order;
     std::size_t astray = 0;
     bool is_misled = false;
@@ -153,8 +157,10 @@ Status Mover::Arrive(HostLink* target) {
 Status Mover::FollowMember(const MemberInfo& member, const std::string& state) {
   const MemberInfo& host = survey_.FindHost(move_.to)->self;
   const UpdateMember update{member.node, host.peer_address, host.client_address};
-  if (!HaveSameAddresses(member, host))
-    return ThenLookAgain(Change(update), "its addresses change");
+  if (!HaveSameAddresses(member, host)) {
+    const Status told = move_.from == move_.to ? TellOfNewAddresses() : Status::Ok();
+    return ThenLookAgain(told.ok() ? Change(update) : told, "its addresses change");
+  }
   if (move_.from == move_.to && AreAddressesUnstored(survey_, move_.group, member.node)) {
     if (Status stored = Change(update); !stored.ok()) return stored;
   }

@@ -660,6 +660,24 @@ TEST_F(RestoreTest, CommandsWorkWhileAProgramPassesAddressesThatAreOutOfDate) {
   EXPECT_EQ(CountAt("bc", "one"), "1");
 }
 
+TEST_F(RestoreTest, ARepairAlsoCorrectsAReplicaThatStartsAfterItHasBegun) {
+  const auto misled = [this](const std::string& /*group*/) {
+    return ServiceOptions{.moved = {Server('a'), "b" + Server('d').substr(1)}};
+  };
+  host_options_.options_of = misled;
+  Create({"one"}, "ab");
+  for (const char host : {'a', 'b'}) StopHost(host);
+  ASSERT_TRUE(Eventually([&] { return HostOf('b').verdicts().contains("one"); }));
+  ASSERT_TRUE(Eventually([&] { return HostOf('b').metrics().contains("quorate_voters"); }));
+  host_options_.options_of = [this, misled](const std::string& group) {
+    EXPECT_TRUE(lines_.Await("to look for its members at their hosts' new addresses"));
+    return misled(group);
+  };
+  HostOf('a');
+  EXPECT_EQ(MessageOf(Admin()->Repair("b")), "no error");
+  EXPECT_EQ(CountAt("ab", "one"), "1");
+}
+
 TEST_F(RestoreTest, ARetiredUserIsShutOutAlsoByAHostThatWasDown) {
   UseTls();
   Create({"one"}, "abc");
