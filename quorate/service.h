@@ -22,7 +22,7 @@ namespace paxos::service {
 struct Setup;
 namespace detail {
 struct LaunchOptions;
-class RunningServer;
+class Seat;
 struct ServiceLaunch;
 }  // namespace detail
 
@@ -77,7 +77,7 @@ class Service final : public Client {
                                                 std::unique_ptr<ServiceMachine> machine);
   Status BecomeMember(const Setup& setup, const Log& log);
 
-  std::unique_ptr<detail::RunningServer> server_;
+  std::unique_ptr<detail::Seat> seat_;
 };
 
 }  // namespace paxos::service

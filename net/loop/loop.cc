@@ -112,6 +112,11 @@ void Loop::Post(std::function<void()> function) {
   if (shared_ != nullptr) shared_->Post(std::move(function));
 }
 
+void Loop::Stop() {
+  const paxos::detail::MutexLock lock(mutex_);
+  if (shared_ != nullptr) shared_->Stop();
+}
+
 void Loop::Join() {
   const bool is_outside_its_callbacks =
       std::this_thread::get_id() != must_not_join_ && !IsInTurnHere();

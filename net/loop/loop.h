@@ -44,8 +44,9 @@ class Loop {
   }
 
   // ---- from any thread
-  // Does nothing once the runtime is gone.
+  // These two do nothing once the runtime is gone.
   void Post(std::function<void()> function);
+  void Stop();
   // Returns once the runtime is gone. A thread of its own, or a trusted context, runs until
   // somebody stops the runtime. The program's io_context may never run again, so there the runtime
   // is stopped at once, after what was posted. Not from the loop.

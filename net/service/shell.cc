@@ -340,8 +340,8 @@ NodeStatus Shell::status() const {
   return status;
 }
 
-detail::ServerMetrics Shell::MeasureAt(NodeStatus current) const {
-  detail::NodeFacts facts{.status = std::move(current),
+detail::ServerMetrics Shell::Measure() const {
+  detail::NodeFacts facts{.status = status(),
                           .cluster = options_.transport.cluster,
                           .members = sessions_->node().members(net::Now())};
   for (const MemberStatus& each : facts.members.members)

@@ -155,8 +155,7 @@ class Shell final : private NodeEvents, private net::TurnHandler {
   // ---- internal
   // `amend` adds the troubles of the program to each status.
   void AmendStatusBy(std::function<void(NodeStatus&)> amend) { amend_status_ = std::move(amend); }
-  [[nodiscard]] detail::ServerMetrics Measure() const { return MeasureAt(status()); }
-  [[nodiscard]] detail::ServerMetrics MeasureAt(NodeStatus current) const;
+  [[nodiscard]] detail::ServerMetrics Measure() const;
   [[nodiscard]] detail::NodeMeasures measures() const { return meters_->Read(); }
 
  private:

@@ -86,7 +86,7 @@ void WarnIfLeftBehind(const LaunchOptions& options, const MemberInfo& self,
                       const Configuration& members) {
   const MemberInfo* logged = members.Find(self.node);
   if (logged != nullptr && options.hosted)
-    return WarnIfNotAtHost(options.log, *logged, options.hosted->ports().known_as);
+    return WarnIfNotAtHost(options.log, *logged, options.hosted->ports.known_as);
   if (logged == nullptr || !logged->has_moved || self.has_moved) return;
   if ((logged->peer_address == self.peer_address || !options.peer_listen.empty()) &&
       (logged->client_address == self.client_address || !options.client_listen.empty()))

@@ -46,7 +46,7 @@ bool NeedsNoRight(const SessionRequest& request) {
 
 class ClientPorts::Port final : public net::detail::ClientListener::Client {
  public:
-  explicit Port(ClientPorts& owner) : owner_(owner), patience_(*owner.runtime_) {}
+  explicit Port(ClientPorts& owner) : owner_(owner), patience_(owner.runtime_) {}
 
   [[nodiscard]] bool is_known() const { return is_known_; }
   [[nodiscard]] const std::string& user() const { return user_; }
@@ -58,8 +58,8 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   }
   // It is asked at each request, so a removal also holds for open connections.
   [[nodiscard]] bool IsRemoved() const {
-    if (node_ == NodeId{} || owner_.server_ == nullptr) return false;
-    const Configurations& log = owner_.server_->node().replica().configurations();
+    if (node_ == NodeId{}) return false;
+    const Configurations& log = owner_.dispatcher_.sessions().node().replica().configurations();
     return !log.everyone().Lists(node_) && log.WasRemoved(node_);
   }
 
@@ -75,7 +75,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
       // A call that fits no slot is read, and refused. If its connection were closed, the client
       // would send it again on each new one, and get no other call through.
       ReadRequestsOf(ClientConnectionOptions().payload_bytes_max);
-      return owner_.events_.OnClient(id());
+      return owner_.OnClient(id());
     }
     patience_.SetAfter(kStrangersPatience, [this] {
       connection().Close({ErrorCode::kNotPermitted, "it has no certificate of this cluster"});
@@ -84,7 +84,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
 
   Status OnRequest(const Frame& frame) override {
     if (frame.group < detail::kReasonsGroup) return RefuseOldClient(frame.payload);
-    if (IsAdmitted()) return owner_.events_.OnRequest(id(), frame.payload, IsAdmin());
+    if (IsAdmitted()) return owner_.OnRequest(id(), frame.payload, IsAdmin());
     const auto request = Decode<SessionRequest>(frame.payload);
     if (!request) return request.error();
     if (is_known_) return OnRequestOfRemoved(*request, frame.payload);
@@ -98,9 +98,10 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   // the removal too. So the session is called expired, and the Open of the next one is refused.
   Status OnRequestOfRemoved(const SessionRequest& request, std::string_view bytes) {
     const bool may_ask = IsAboutOwnRemoval(request, node_);
-    if (may_ask || NeedsNoRight(request)) return owner_.events_.OnRequest(id(), bytes, may_ask);
+    if (may_ask || NeedsNoRight(request)) return owner_.OnRequest(id(), bytes, may_ask);
     if (paxos::detail::SessionNamedIn(request.body))
-      Answer(request.id, CommandResult{SessionError::kExpired, owner_.server_->applied()});
+      Answer(request.id,
+             CommandResult{SessionError::kExpired, owner_.dispatcher_.sessions().applied()});
     else
       Answer(request.id, Refused{kRemovedServer, ErrorReason::kForbidden});
     return Status::Ok();
@@ -139,7 +140,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
 
   bool IsAdmitted() override { return is_known_ && !IsRemoved(); }
   bool IsStillAMember() override { return IsAdmitted() && IsAdmin(); }
-  void OnGone() override { owner_.events_.OnClientGone(id()); }
+  void OnGone() override { owner_.OnClientGone(id()); }
 
   ClientPorts& owner_;
   net::Timer patience_;
@@ -150,25 +151,29 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   bool is_admin_ = false;
 };
 
-ClientPorts::ClientPorts(ClientPortEvents& events, Log log, paxos::detail::Backups* backups)
-    : events_(events),
+ClientPorts::ClientPorts(net::Runtime& runtime, detail::Dispatcher& dispatcher,
+                         paxos::detail::Backups& backups, Log log, Answers answers)
+    : runtime_(runtime),
+      dispatcher_(dispatcher),
+      backups_(backups),
+      answers_(std::move(answers)),
       clients_([this] { return std::make_unique<Port>(*this); },
                [log = std::move(log)](const std::string& remote, const Status& why) {
                  log(Severity::kWarning,
                      "client " + remote + ": " + net::detail::WithoutControls(why.message()));
                },
-               backups) {}
+               &backups) {}
 
-Status ClientPorts::Open(net::Runtime& runtime, const net::Address& address, ClusterId cluster,
-                         NodeId self, const std::shared_ptr<const net::Tls>& tls,
+Status ClientPorts::Open(const net::Address& address, ClusterId cluster, NodeId self,
+                         const std::shared_ptr<const net::Tls>& tls,
                          net::detail::SharedPort* shared_port) {
-  runtime_ = &runtime;
   cluster_ = cluster;
   has_tls_ = tls != nullptr;
   if (has_tls_)
     own_user_ =
         UserOfServer({.node = self, .host = tls->identity().value_or(net::Certified{}).host});
-  near_->Open(runtime, events_);
+  near_->Open(runtime_, *this);
+  clients_.LeadToLeaderOf(dispatcher_.sessions());
   const net::ListenerOptions options{.address = address,
                                      .connection = ClientConnectionOptions(),
                                      .tls = tls,
@@ -177,8 +182,19 @@ Status ClientPorts::Open(net::Runtime& runtime, const net::Address& address, Clu
                          .cluster = cluster,
                          .node = self,
                          .levels = {.machine = detail::kServiceLevel}};
-  return clients_.Open(runtime, options, GreetingOf(hello), shared_port)
+  return clients_.Open(runtime_, options, GreetingOf(hello), shared_port)
       .Annotate("the address for clients");
+}
+
+void ClientPorts::OnClientGone(ConnectionId connection) {
+  dispatcher_.OnDisconnect(connection);
+  backups_.OnDisconnect(connection);
+  meters_.OnDisconnect(connection);
+}
+
+void ClientPorts::EndTurn(Instant now) {
+  clients_.EndTurn(now);
+  meters_.EndTurn();
 }
 
 void ClientPorts::Send(ConnectionId to, const std::string& response) {

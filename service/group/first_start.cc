@@ -17,16 +17,11 @@ constexpr const char* kAdmittedFile = "/admitted";
 }  // namespace
 
 Result<std::unique_ptr<FirstStart>> FirstStart::Begin(net::Runtime& runtime, const Setup& setup,
-                                                      const std::string& tls,
+                                                      Disk disk, ClientOptions options,
                                                       OnVerdict on_verdict) {
-  return BeginWith(runtime, setup, {.tls = tls}, std::move(on_verdict));
-}
-
-Result<std::unique_ptr<FirstStart>> FirstStart::BeginWith(net::Runtime& runtime, const Setup& setup,
-                                                          ClientOptions options,
-                                                          OnVerdict on_verdict) {
   options.timeout = kAnswerPatience;
-  std::unique_ptr<FirstStart> start(new FirstStart(runtime, setup.self, std::move(on_verdict)));
+  std::unique_ptr<FirstStart> start(
+      new FirstStart(runtime, setup.self, std::move(disk), std::move(on_verdict)));
   for (const MemberInfo& other : setup.others) {
     options.servers = other.client_address;
     auto caller = Caller::Make(runtime, options, setup.cluster);
@@ -37,14 +32,11 @@ Result<std::unique_ptr<FirstStart>> FirstStart::BeginWith(net::Runtime& runtime,
   return start;
 }
 
-FirstStart::FirstStart(net::Runtime& runtime, MemberInfo self, OnVerdict on_verdict)
-    : self_(std::move(self)), on_verdict_(std::move(on_verdict)), verdict_(runtime) {}
-
-void FirstStart::NoteIn(const std::string& directory, storage::Worker* writer) {
-  begin_note_ = [path = directory + kAdmittedFile, writer] {
-    return storage::detail::BeginToReplaceFile(path, "", writer);
-  };
-}
+FirstStart::FirstStart(net::Runtime& runtime, MemberInfo self, Disk disk, OnVerdict on_verdict)
+    : self_(std::move(self)),
+      disk_(std::move(disk)),
+      on_verdict_(std::move(on_verdict)),
+      verdict_(runtime) {}
 
 Result<bool> FirstStart::HasPassed(const std::string& directory) {
   return storage::Exists(directory + kAdmittedFile);
@@ -92,13 +84,13 @@ void FirstStart::OnAnswer(Founder& founder, const Result<MembersReport>& report)
     if (!founder.has_answered) return Ask(founder);
     if (std::ranges::all_of(founders_, &Founder::has_answered)) Admit();
   };
-  if (first_state_ == 0) return conclude(detail::Outline{});
-  detail::CompareOutline(*founder.caller, first_state_, conclude);
+  if (disk_.first_state == 0) return conclude(detail::Outline{});
+  detail::CompareOutline(*founder.caller, disk_.first_state, conclude);
 }
 
 void FirstStart::Admit() {
-  if (!begin_note_) return Decide(Status::Ok());
-  if (!note_.valid()) note_ = begin_note_();
+  if (!note_.valid())
+    note_ = storage::detail::BeginToReplaceFile(disk_.directory + kAdmittedFile, "", disk_.writer);
   if (note_.wait_for(Duration{}) == std::future_status::ready) return Decide(note_.get());
   verdict_.SetAfter(kLooksAtTheNoteEvery, [this] { Admit(); });
 }

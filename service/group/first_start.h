@@ -23,18 +23,19 @@ class FirstStart {
   // Gets ok, or kConflict if the server has had another disk. It may destroy the FirstStart.
   using OnVerdict = std::function<void(const Status& verdict)>;
 
-  // `runtime` must outlive it, and `setup` must have other founders.
-  static Result<std::unique_ptr<FirstStart>> Begin(net::Runtime& runtime, const Setup& setup,
-                                                   const std::string& tls, OnVerdict on_verdict);
-  // It asks with `options`, of which it sets the servers and the time-out.
-  static Result<std::unique_ptr<FirstStart>> BeginWith(net::Runtime& runtime, const Setup& setup,
-                                                       ClientOptions options, OnVerdict on_verdict);
+  struct Disk {
+    std::string directory{};
+    storage::Worker* writer = nullptr;  // as in BeginToReplaceFile
+    // It also waits for founders with another DiskState::FirstStateDigest.
+    std::uint32_t first_state = 0;
+  };
 
-  // It also waits for founders with another DiskState::FirstStateDigest. Before the loop runs.
-  void ExpectFirstState(std::uint32_t digest) { first_state_ = digest; }
-  // The verdict is ok only once this directory has the note. `writer` is as in BeginToReplaceFile.
-  // Before the loop runs.
-  void NoteIn(const std::string& directory, storage::Worker* writer);
+  // `runtime` must outlive it, and `setup` must have other founders. It asks with `options`, of
+  // which it sets the servers and the time-out. The verdict is ok only once `disk` has the note.
+  static Result<std::unique_ptr<FirstStart>> Begin(net::Runtime& runtime, const Setup& setup,
+                                                   Disk disk, ClientOptions options,
+                                                   OnVerdict on_verdict);
+
   static Result<bool> HasPassed(const std::string& directory);
   // Whom it waits for, in words.
   [[nodiscard]] std::string WhyItWaits() const;
@@ -47,17 +48,16 @@ class FirstStart {
     std::string trouble{};
   };
 
-  FirstStart(net::Runtime& runtime, MemberInfo self, OnVerdict on_verdict);
+  FirstStart(net::Runtime& runtime, MemberInfo self, Disk disk, OnVerdict on_verdict);
   void Ask(Founder& founder);
   void OnAnswer(Founder& founder, const Result<MembersReport>& report);
   void Admit();
   void Decide(const Status& verdict);
 
   const MemberInfo self_;
+  const Disk disk_;
   const OnVerdict on_verdict_;
-  std::uint32_t first_state_ = 0;
   std::list<Founder> founders_;
-  std::function<std::future<Status>()> begin_note_;
   std::future<Status> note_;
   net::Timer verdict_;
 };

@@ -1,6 +1,9 @@
 #include "service/group/group.h"
 
 #include <algorithm>
+#include <atomic>
+#include <csignal>
+#include <cstdlib>
 #include <utility>
 
 #include "net/peers/reach.h"
@@ -15,6 +18,30 @@
 
 namespace paxos::service {
 namespace {
+
+constexpr Duration kBetweenStatuses = std::chrono::milliseconds{100};
+
+// The program has begun to destroy the statics that it had before its first group.
+std::atomic<bool> is_exiting = false;
+
+void WatchForExit() {
+  [[maybe_unused]] static const int error = std::atexit([] { is_exiting = true; });
+}
+
+// Null without an address.
+Result<std::unique_ptr<detail::MonitorPort>> OpenMonitor(const std::string& address,
+                                                         detail::GroupHandle& handle) {
+  if (address.empty()) return std::unique_ptr<detail::MonitorPort>();
+  const Status lone(ErrorCode::kNotFound, "only a host has groups");
+  const auto text = [&handle, lone](const std::string& group) {
+    return group.empty() ? Result<std::string>(handle.metrics().Text()) : lone;
+  };
+  const auto obstacle = [&handle, lone](const std::string& group) -> Result<std::string> {
+    if (!group.empty()) return lone;
+    return detail::ObstacleOf(handle.replay().verdict().value_or(handle.status().verdict));
+  };
+  return detail::MonitorPort::Open(address, {.metrics = text, .obstacle = obstacle});
+}
 
 // A host that the group does not list may join it, and may learn that a removal is done.
 bool IsOpenToAnyHost(std::string_view host, const Inquiry& inquiry, const Replica& replica) {
@@ -39,9 +66,16 @@ detail::DispatcherOptions DispatcherOptionsOf(const SessionServerOptions& sessio
 
 Result<std::unique_ptr<Group>> Group::Start(net::Runtime& runtime,
                                             const detail::LaunchOptions& options,
-                                            const Setup& setup, ServiceMachine& machine,
-                                            OnEnd on_end, detail::History* history,
-                                            detail::ShellParts parts) {
+                                            const Setup& setup, WatchedMachine& machine,
+                                            detail::GroupHandle& handle,
+                                            const detail::ShellParts& parts) {
+  auto monitor = OpenMonitor(options.http, handle);
+  if (!monitor) return monitor.error();
+  if (Status s = options.stops_at_signals ? detail::CheckSignalsAreFree() : Status::Ok(); !s.ok())
+    return s;
+  auto history =
+      std::make_unique<detail::History>(options.directory, options.log, parts.file_writer);
+  if (Status s = machine.Follow(*history); !s.ok()) return s;
   if (Status s = CheckAddresses(options, setup.self); !s.ok()) return s;
   if (Status s = detail::CheckCallsFit(options, setup.alpha); !s.ok()) return s;
   SessionServerOptions sessions = detail::SessionOptionsOf(options, setup, machine);
@@ -52,8 +86,8 @@ Result<std::unique_ptr<Group>> Group::Start(net::Runtime& runtime,
     return s.Annotate("ServiceOptions");
   const auto tls = LoadTlsOf(options, setup);
   if (!tls) return tls.error();
-  ShellOptions shell = detail::ShellOptionsOf(options, setup, *tls, on_end);
-  if (options.hosted) options.hosted->Equip(parts);
+  const ShellOptions shell = detail::ShellOptionsOf(
+      options, setup, *tls, std::bind_front(&detail::GroupHandle::End, &handle));
   std::optional<net::detail::StartingPort> starting;  // [N2]
   if (!options.hosted) starting.emplace(shell.transport.listen, options.transport);
   auto disk = Shell::OpenDisk(runtime, shell, parts);
@@ -63,62 +97,83 @@ Result<std::unique_ptr<Group>> Group::Start(net::Runtime& runtime,
   if (DiskState* database = machine.disk_state();
       database && database->ReadNote().value_or("?").empty())
     options.log(Severity::kInfo, "the database is new or has no checkpoint: the log will fill it");
-  if (options.hosted) {
-    if (Status s = options.hosted->AttachToJournal(**disk); !s.ok()) return s;
+  if (options.hosted && options.hosted->journal != nullptr) {
+    const Status s = (*disk)->AttachTo(*options.hosted->journal, net::DrawFromSystem() | 1U);
+    if (!s.ok()) return s;
   }
 
-  std::unique_ptr<Group> server(new Group(runtime, options, shell, parts, *std::move(disk),
-                                          sessions, machine, std::move(on_end)));
-  server->sessions_.KeepTerms(std::move(terms));
-  if (Status s = server->Replay(history); !s.ok()) return s;
-  server->apply_.Start(net::Slices{});
+  std::unique_ptr<Group> group(new Group(runtime, options, shell, parts, std::move(history),
+                                         *std::move(disk), sessions, machine, handle));
+  group->monitor_ = *std::move(monitor);
+  group->sessions_.KeepTerms(std::move(terms));
+  if (Status s = group->Replay(); !s.ok()) return s;
+  group->apply_.Start(net::Slices{});
   starting.reset();
   if (Status s =
-          server->TakePart(setup, shell, parts.file_writer, detail::OwnClientOptions(options));
+          group->TakePart(setup, shell, parts.file_writer, detail::OwnClientOptions(options));
       !s.ok())
     return s;
   const net::Address clients =
       *detail::ListenAddress(options.client_listen, setup.self.client_address);
-  if (Status s = server->ports_.Open(runtime, clients, setup.cluster, setup.self.node, *tls,
-                                     options.hosted ? options.hosted->ports().clients : nullptr);
+  if (Status s = group->ports_.Open(clients, setup.cluster, setup.self.node, *tls,
+                                    options.hosted ? options.hosted->ports.clients : nullptr);
       !s.ok())
     return s;
   options.log(Severity::kInfo, TitleOf(setup.self) + " listens for servers at " +
                                    ShortText(shell.transport.listen) + ", and for clients at " +
                                    ShortText(clients));
   if (!options.hosted) detail::WarnIfOutOfReach(options, setup.self);
-  detail::WarnIfLeftBehind(options, setup.self, server->node().replica().KnownMembers());
-  if (const Duration pause = options.storage.check_interval;
-      machine.disk_state() != nullptr && pause > Duration{})
-    server->database_watch_.emplace(net::Now(), server->sessions_.node(), *server->disk_, pause,
-                                    options.log);
-  server->TellPortsOfMembers();
-  if (options.hosted) server->placement_.emplace(runtime, server->sessions_, options);
-  return server;
+  detail::WarnIfLeftBehind(options, setup.self, group->node().replica().KnownMembers());
+  group->Begin(options);
+  return group;
 }
 
-Group::~Group() { lead_.WithdrawFence(); }
+void Group::Begin(const detail::LaunchOptions& options) {
+  if (const Duration pause = options.storage.check_interval;
+      machine_.disk_state() != nullptr && pause > Duration{})
+    database_watch_.emplace(net::Now(), sessions_.node(), *disk_, pause, log_);
+  TellPortsOfMembers();
+  if (options.hosted) placement_.emplace(runtime_, sessions_, options);
+  machine_.OnStarted();
+  shell_.LogSlowTurns();
+  if (options.stops_at_signals)
+    runtime_.OnSignals({SIGINT, SIGTERM}, [this](int /*signal*/) { Stop(); });
+  WatchForExit();
+  has_begun_ = true;
+  Publish();
+  runtime_.AddTurnHandler(*this);
+}
+
+Group::~Group() {
+  runtime_.RemoveTurnHandler(*this);
+  if (has_begun_) history_->Save();
+  lead_.WithdrawFence();
+}
 
 Group::Group(net::Runtime& runtime, const detail::LaunchOptions& options, const ShellOptions& shell,
-             const detail::ShellParts& parts, std::unique_ptr<storage::LevelDbStorage> disk,
-             const SessionServerOptions& sessions, ServiceMachine& machine, OnEnd on_end)
+             const detail::ShellParts& parts, std::unique_ptr<detail::History> history,
+             std::unique_ptr<storage::LevelDbStorage> disk, const SessionServerOptions& sessions,
+             WatchedMachine& machine, detail::GroupHandle& handle)
     : runtime_(runtime),
       cluster_(shell.transport.cluster),
-      on_end_(std::move(on_end)),
+      machine_(machine),
+      handle_(handle),
       log_(shell.log),
       stop_time_max_(sessions.stop_time_max),
       is_restored_founder_(detail::ReadAncestor(options.directory).has_value()),
       has_own_transport_(options.transport != nullptr),
+      history_(std::move(history)),
       disk_(std::move(disk)),
       shell_(runtime, shell, *disk_, parts),
-      dispatcher_(DispatcherOptionsOf(sessions), machine, *disk_, shell_.transport(), *this,
+      ports_(runtime, dispatcher_, backups_, shell.log,
+             {.on_inquiry = std::bind_front(&Group::OnServerInquiry, this),
+              .members_news = std::bind_front(&Group::MembersNews, this)}),
+      dispatcher_(DispatcherOptionsOf(sessions), machine, *disk_, shell_.transport(), ports_,
                   &shell_.events()),
       loop_(runtime, *this),
-      ports_(*this, shell.log, &backups_),
       lead_(sessions_, options),
       on_members_(options.on_members) {
   sessions_.node().SliceBy(net::Slices{});  // for the reads that the loop answers itself
-  ports_.LeadToLeaderOf(sessions_);
   shell_.AmendStatusBy([this](NodeStatus& status) {
     if (first_start_)
       paxos::detail::AddWait(status, first_start_->WhyItWaits(), VerdictCause::kFounding);
@@ -134,31 +189,37 @@ Group::Group(net::Runtime& runtime, const detail::LaunchOptions& options, const 
 // instance has. A leftover server is then a stranger, which can neither stop them nor show a fork.
 paxos::detail::Instance Group::Loop::OwnInstance() const {
   paxos::detail::Instance own = NodeLoop::OwnInstance();
-  if (server_.is_restored_founder_) own.addresses ^= static_cast<std::uint32_t>(own.id.value());
+  if (group_.is_restored_founder_) own.addresses ^= static_cast<std::uint32_t>(own.id.value());
   return own;
 }
 
 // [U2] A log that has ended in a bad record may go on with other commands than the history knows.
-Status Group::Replay(detail::History* history) {
-  if (history == nullptr) return shell_.Start(sessions_, loop_);
+Status Group::Replay() {
   const bool is_in_doubt = disk_->IsInDoubt();
-  if (history->accepts_changes()) sessions_.node().PreferLogToSnapshot();
-  if (!is_in_doubt) sessions_.node().ExpectReplies(history->digest(), history->OtherDigest());
+  if (history_->accepts_changes()) sessions_.node().PreferLogToSnapshot();
+  if (!is_in_doubt) sessions_.node().ExpectReplies(history_->digest(), history_->OtherDigest());
   if (Status s = shell_.Start(sessions_, loop_); !s.ok()) return s;
   const CommandIndex applied = node().replica().learner().position().last_index;
-  if (Status whole = history->CheckNothingIsMissing(applied); !whole.ok()) return whole;
-  if (is_in_doubt) history->ForgetRepliesAfter(applied);
-  history->EndReplay();
-  history->WriteThrough(disk_->journaled_files());
-  history_ = history;
+  if (Status whole = history_->CheckNothingIsMissing(applied); !whole.ok()) return whole;
+  if (is_in_doubt) history_->ForgetRepliesAfter(applied);
+  history_->EndReplay();
+  history_->WriteThrough(disk_->journaled_files());
   return Status::Ok();
 }
 
-void Group::MakeWay(const std::function<void()>& then) {
-  shell_.MakeWay([this, then] {
-    if (stop_time_max_ <= Duration{}) return then();
-    stop_.emplace(net::Now(), sessions_.node(), stop_time_max_, log_, then);
-  });
+// A global is destroyed after statics that saving may need, such as those of Boost.Serialization.
+void Group::Stop() {
+  if (std::exchange(is_stopping_, true)) return;
+  const auto stop = [this] { runtime_.Stop(); };
+  if (is_exiting || stop_time_max_ <= Duration{}) return shell_.MakeWay(stop);
+  shell_.MakeWay(
+      [this, stop] { stop_.emplace(net::Now(), sessions_.node(), stop_time_max_, log_, stop); });
+}
+
+void Group::OnLastTurn() {
+  shell_.OnStopped();
+  lead_.ReportLoss();
+  handle_.OnLastTurn();
 }
 
 // [N1]
@@ -169,16 +230,16 @@ Status Group::TakePart(const Setup& setup, const ShellOptions& shell, storage::W
     return open();
   const Result<bool> has_passed = FirstStart::HasPassed(shell.directory);
   if (!has_passed || *has_passed) return has_passed ? open() : has_passed.error();
-  auto begun = FirstStart::BeginWith(runtime_, setup, asking, [this, open](const Status& verdict) {
-    first_start_.reset();
-    if (verdict.ok()) shell_.transport().OnFounding();
-    if (const Status opened = verdict.ok() ? open() : verdict; !opened.ok())
-      on_end_(Ending::kFailed, opened);
-  });
+  const FirstStart::Disk disk{shell.directory, file_writer, detail::FirstStateOf(machine_)};
+  auto begun =
+      FirstStart::Begin(runtime_, setup, disk, asking, [this, open](const Status& verdict) {
+        first_start_.reset();
+        if (verdict.ok()) shell_.transport().OnFounding();
+        if (const Status opened = verdict.ok() ? open() : verdict; !opened.ok())
+          handle_.End(Ending::kFailed, opened);
+      });
   if (!begun) return begun.error();
   first_start_ = *std::move(begun);
-  first_start_->NoteIn(shell.directory, file_writer);
-  first_start_->ExpectFirstState(detail::FirstStateOf(apply_.TryAccess().value().machine));
   return Status::Ok();
 }
 
@@ -191,19 +252,27 @@ PersistSeq Group::DurableAtFounding() const {
   return PersistSeq{is_restored ? 1U : 0U};
 }
 
-NodeStatus Group::status() const { return shell_.status(); }
+// Only a turn changes the status, so an idle group is not woken for it again and again.
+Instant Group::OnTurn(Instant now) {
+  if (now < publish_at_) return publish_at_;
+  Publish();
+  const Instant soon = now + kBetweenStatuses;  // the groups of a host wake together
+  publish_at_ = soon - soon.time_since_epoch() % kBetweenStatuses;
+  return kNever;
+}
 
-detail::ServerMetrics Group::MeasureAt(NodeStatus current) const {
-  detail::ServerMetrics metrics = shell_.MeasureAt(std::move(current));
-  metrics.requests = meters_.counts();
+void Group::Publish() {
+  detail::ServerMetrics metrics = shell_.Measure();
+  metrics.requests = ports_.counts();
   metrics.sessions = open_sessions_;
   metrics.is_lead_chosen = placement_ && placement_->IsChosen();
   metrics.instance = node().replica().instance();
   metrics.moved = detail::MovesGivenTo(node().replica());
-  return metrics;
+  handle_.Publish(std::move(metrics));
 }
 
 void Group::HandOver(NodeId to) {
+  if (is_stopping_) return;
   if (placement_) return placement_->Offer(to);
   if (sessions_.IsLeading()) static_cast<void>(sessions_.node().HandOver(net::Now(), to));
 }
@@ -213,30 +282,26 @@ Instant Group::EndTurn(Instant now) {
   lead_.ReportIfLost();  // before a slice that runs in the turn
   dispatcher_.Drain(now);
   lead_.ReportIfLost();
-  const auto access = apply_.TryAccess();
-  const Instant tending = access ? TendMachine(now, access->machine) : kNever;
-  ports_.SendBackups(now);
+  const Instant tending = apply_.TryAccess() ? TendMachine(now) : kNever;
+  ports_.EndTurn(now);
   dispatcher_.EndTurn(now);
-  meters_.EndTurn();
   const Instant stopping = stop_ ? stop_->OnTurn(now) : kNever;
   if (node().failed()) return kNever;
   return std::min({stopping, dispatcher_.next_wakeup(), tending});
 }
 
 // All that touches the machine, or that a program may expect on the machine's thread.
-Instant Group::TendMachine(Instant now, ServiceMachine& machine) {
+Instant Group::TendMachine(Instant now) {
   TellOfMembers();
   lead_.ReportFence();
   open_sessions_ = sessions_.sessions().size();
-  if (history_ != nullptr) {
-    history_->NoteDigest(node().replies());
-    history_->SaveIfDue(now);
-    // Not before the snapshot that the replay has passed over is replaced for good.
-    if (history_->has_replay_file() && !node().replica().compaction().is_newest_damaged() &&
-        node().IsAllDurable())
-      history_->RemoveReplayFile();
-  }
-  return database_watch_ ? database_watch_->OnTurn(now, *machine.disk_state()) : kNever;
+  history_->NoteDigest(node().replies());
+  history_->SaveIfDue(now);
+  // Not before the snapshot that the replay has passed over is replaced for good.
+  if (history_->has_replay_file() && !node().replica().compaction().is_newest_damaged() &&
+      node().IsAllDurable())
+    history_->RemoveReplayFile();
+  return database_watch_ ? database_watch_->OnTurn(now, *machine_.disk_state()) : kNever;
 }
 
 void Group::TellOfMembers() {
@@ -264,12 +329,6 @@ void Group::TellPortsOfMembers() {
   std::set<std::string> names;
   for (const MemberInfo& member : members.members) names.insert(member.name);
   ports_.SetMemberNames(std::move(names));
-}
-
-void Group::OnClientGone(ConnectionId connection) {
-  dispatcher_.OnDisconnect(connection);
-  backups_.OnDisconnect(connection);
-  meters_.OnDisconnect(connection);
 }
 
 // ---- what clients ask about the server itself -----------------------------------------------
@@ -305,20 +364,19 @@ std::string Group::MembersNews() const {
 }
 
 void Group::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {
-  dispatcher_.Tell(asker, Encode(StatusReport{status()}));
+  dispatcher_.Tell(asker, Encode(StatusReport{shell_.status()}));
 }
 
 void Group::On(const Asker& asker, const detail::VerdictInquiry& /*inquiry*/) {
-  NodeStatus current = status();
-  if (machine_complaint_)
-    paxos::detail::AddWait(current, machine_complaint_(), VerdictCause::kSlowMachine);
+  NodeStatus current = shell_.status();
+  paxos::detail::AddWait(current, machine_.Complaint(), VerdictCause::kSlowMachine);
   dispatcher_.Tell(asker, paxos::detail::EncodeWithReasons(
                               detail::VerdictReport{{current}, current.verdict, current}));
 }
 
 void Group::On(const Asker& asker, const OutlineInquiry& /*inquiry*/) {
   apply_.Ask(asker, 0, [this](ServiceMachine& /*machine*/, const Levels& /*levels*/) {
-    return QuestionAnswered{Encode(history_ != nullptr ? history_->outline() : detail::Outline{})};
+    return QuestionAnswered{Encode(history_->outline())};
   });
 }
 

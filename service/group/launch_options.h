@@ -10,7 +10,7 @@
 
 namespace paxos::service::detail {
 
-class HostedGroup;
+struct HostedGroup;
 
 // It is made before anything is opened, and frees the server from the program's working directory.
 // Whatever takes only the ServiceOptions treats the server as a lone one.

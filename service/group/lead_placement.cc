@@ -56,7 +56,7 @@ void MemberProbe::Drop() {
 LeadPlacement::LeadPlacement(net::Runtime& runtime, SessionServer& sessions,
                              const LaunchOptions& options)
     : sessions_(sessions),
-      host_address_(options.hosted->ports().known_as.client_address),
+      host_address_(options.hosted->ports.known_as.client_address),
       log_(options.log),
       of_successor_(runtime, OwnClientOptions(options)),
       of_self_(runtime, OwnClientOptions(options)),

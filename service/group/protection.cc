@@ -12,12 +12,12 @@ namespace {
 Result<std::shared_ptr<net::Tls>> TlsOfHostFor(const detail::LaunchOptions& options,
                                                const Setup& setup) {
   auto tls = detail::TlsOfClient(detail::OwnClientOptions(options));
-  const std::string& host = options.hosted->ports().known_as.name;
+  const std::string& host = options.hosted->ports.known_as.name;
   if (!tls || setup.self.name == host) return tls;
   return Status(ErrorCode::kInvalidArgument,
                 "the certificate of host " + host + " cannot speak for the member " +
                     setup.self.name + ". Put that member's own certificate into " + options.tls +
-                    "/" + options.hosted->name() + ", or replace it by Join");
+                    "/" + options.hosted->name + ", or replace it by Join");
 }
 
 }  // namespace
@@ -68,8 +68,8 @@ Result<std::shared_ptr<net::Tls>> LoadTlsOf(const detail::LaunchOptions& options
         "has no folder for this group");
   if (!tls) return tls;
   if (options.hosted) {
-    (*tls)->Refuse(options.hosted->ports().retired);
-    tls = (*tls)->ForGroup(options.hosted->name(), setup.cluster);
+    (*tls)->Refuse(options.hosted->ports.retired);
+    tls = (*tls)->ForGroup(options.hosted->name, setup.cluster);
   }
   const net::Certified wanted{setup.cluster, net::Certified::Role::kServer, setup.self.node};
   if ((*tls)->identity() == wanted) return tls;
@@ -81,9 +81,8 @@ Result<std::shared_ptr<net::Tls>> LoadTlsOf(const detail::LaunchOptions& options
 
 ClientOptions detail::OwnClientOptions(const detail::LaunchOptions& options) {
   if (!options.hosted) return {.tls = options.tls};
-  return {.tls = options.tls,
-          .cluster = options.hosted->name(),
-          .shared = options.hosted->ports().calls};
+  return {
+      .tls = options.tls, .cluster = options.hosted->name, .shared = options.hosted->ports.calls};
 }
 
 }  // namespace paxos::service

@@ -1,5 +1,5 @@
-// Where one group runs (docs/internals/architecture.md#threads): on a reactor of its Environment,
-// or on the program's io_context.
+// Opens, drives and destroys one group and its state machine on the right threads: on a reactor of
+// an Environment, or on the program's io_context (docs/internals/architecture.md#threads).
 //
 //   group                           its state machine runs on
 //   alone, or with a database       a reactor of its own, to whose thread it is *pinned*
@@ -17,10 +17,10 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <thread>
 
 #include "net/loop/loop.h"
-#include "net/service/shell.h"
 #include "service/group/environment.h"
 #include "service/group/group.h"
 #include "service/group/launch_options.h"
@@ -29,35 +29,41 @@ namespace paxos::service::detail {
 
 class Seat {
  public:
-  // `at_stop` is called after the last turn, without waiting for a slice.
-  Seat(ServiceMachine& machine, const LaunchOptions& options, std::function<void()> at_stop);
+  // Throws std::system_error if the process cannot have the threads.
+  Seat(ServiceMachine& machine, const LaunchOptions& options);
+  // Stops the group, and waits for its end.
+  ~Seat();
+  Seat(const Seat&) = delete;
+  Seat& operator=(const Seat&) = delete;
 
-  [[nodiscard]] net::detail::Loop& loop() { return loop_; }
+  // Takes that machine, replays the log, and opens the ports. `options.log` is not null.
+  Status Open(std::unique_ptr<ServiceMachine> machine, LaunchOptions options, const Setup& setup);
+  // Between Open and Start.
+  [[nodiscard]] std::shared_ptr<NearPort> near_port() const { return group_->near_port(); }
   // Null unless it is a lone group on a reactor. That runs for as long as the seat exists.
   [[nodiscard]] boost::asio::io_context* io_for_own_client() {
-    return is_lone_ && own_reactor_ ? &own_reactor_->io() : nullptr;
+    return !hosted_ && own_reactor_ ? &own_reactor_->io() : nullptr;
   }
-  // Null for a lone group, whose end must not wait for a write that hangs.
-  [[nodiscard]] storage::Worker* file_writer() { return is_lone_ ? nullptr : &file_writer_; }
-  [[nodiscard]] HangWatcher& watchers() { return environment_->watchers(); }
-  [[nodiscard]] ShellParts PartsOfShell();
+  void Start(const GroupHandle::OnOutcome& on_end);
+
+  // ---- from any thread
+  [[nodiscard]] GroupHandle& handle() { return *handle_; }
   [[nodiscard]] bool IsOnPinnedThread() const {
     return pinned_thread_ == std::this_thread::get_id();
   }
 
+ private:
+  [[nodiscard]] ShellParts PartsOfShell();
   // While the loop does not run. It waits for `work`, which runs on the pinned thread if there is
   // one, and else here.
   void RunAtMachine(const std::function<void()>& work);
-  // From such work, before the loop starts. False: slices run within the turns.
-  bool Drive(Group& group);
-
- private:
+  void Drive(const LaunchOptions& options);
   void RunPinned(std::function<void()> work, std::function<void()> then);
   void RunEndOfGroup(std::function<void()> end);
+  void TearDown(const std::exception_ptr& thrown);
 
-  const bool is_lone_;
-  const bool wants_errands_;
-  const bool may_lend_thread_;
+  const std::shared_ptr<HostedGroup> hosted_;  // null for a lone group
+  const std::shared_ptr<GroupHandle> handle_;
   const std::shared_ptr<Environment> environment_;
   const Environment::Place own_reactor_;  // null unless it is pinned
   std::thread::id pinned_thread_;
@@ -65,6 +71,8 @@ class Seat {
   std::jthread closer_;
   storage::Worker machine_worker_{&environment_->machines()};
   net::detail::Loop loop_;
+  std::optional<WatchedMachine> machine_;
+  std::unique_ptr<Group> group_;
 };
 
 }  // namespace paxos::service::detail

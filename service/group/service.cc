@@ -11,7 +11,7 @@
 #include "quorate/admin.h"
 #include "service/common/shortage.h"
 #include "service/group/admission.h"
-#include "service/group/running_server.h"
+#include "service/group/seat.h"
 #include "service/group/service_launch.h"
 #include "service/group/tuning.h"
 
@@ -113,8 +113,8 @@ Result<std::unique_ptr<Service>> Service::Start(const detail::LaunchOptions& opt
                                                 std::unique_ptr<ServiceMachine> machine) try {
   if (machine == nullptr) return Status(ErrorCode::kInvalidArgument, "the state machine is null");
   std::unique_ptr<Service> service(new Service);
-  service->server_ = std::make_unique<detail::RunningServer>(*machine, options);
-  if (Status opened = service->server_->Open(std::move(machine), options, setup); !opened.ok())
+  service->seat_ = std::make_unique<detail::Seat>(*machine, options);
+  if (Status opened = service->seat_->Open(std::move(machine), options, setup); !opened.ok())
     return opened;
   std::string servers = setup.self.client_address;
   for (const std::string& more : {options.client_listen, setup.ClientAddressesOfOthers()})
@@ -123,15 +123,15 @@ Result<std::unique_ptr<Service>> Service::Start(const detail::LaunchOptions& opt
   own.servers = servers;
   own.timeout = options.call_timeout;
   own.log = detail::WithoutExceptions(options.log);
-  boost::asio::io_context* const reactor = service->server_->io_for_own_client();
+  boost::asio::io_context* const reactor = service->seat_->io_for_own_client();
   own.io = reactor != nullptr ? reactor : options.io;
   own.on_session = options.on_session;
   own.call_bytes_max = detail::CallBytesMax(options, setup.alpha);
-  if (Status opened = service->Open(own, setup.cluster, service->server_->near_port(),
+  if (Status opened = service->Open(own, setup.cluster, service->seat_->near_port(),
                                     reactor != nullptr ? Closing::kWaits : Closing::kAtOnce);
       !opened.ok())
     return opened;
-  service->server_->Start(
+  service->seat_->Start(
       [self = service.get(), io = options.io, tell = options.on_end](const Status& why) {
         if (io != nullptr) self->BeginToClose();
         if (tell) tell(why);
@@ -144,7 +144,7 @@ Result<std::unique_ptr<Service>> Service::Start(const detail::LaunchOptions& opt
 Status Service::BecomeMember(const Setup& setup, const Log& log) {
   const Future<std::string> added = ChangeMembers(AddMember{setup.self});
   while (!added.wait_for(kBetweenLooksAtJoiner)) {
-    const std::optional<Status> end = server_->WaitFor(Duration{});
+    const std::optional<Status> end = seat_->handle().WaitFor(Duration{});
     if (!end) continue;
     Close();
     static_cast<void>(added.get());
@@ -161,27 +161,27 @@ Service::Service() = default;
 
 // Its client goes first, since it needs a server to close its session.
 Service::~Service() {
-  if (server_ == nullptr) return;
-  if (server_->MustLeak()) {
-    std::ignore = server_.release();
+  if (seat_ == nullptr) return;
+  if (seat_->handle().MustLeak()) {
+    std::ignore = seat_.release();
     return;
   }
-  const bool is_outside_its_callbacks = !server_->IsOnPinnedThread();
+  const bool is_outside_its_callbacks = !seat_->IsOnPinnedThread();
   PAXOS_CHECK("SERVICE", is_outside_its_callbacks);
   Close();
 }
 
-NodeStatus Service::status() const { return server_->status(); }
+NodeStatus Service::status() const { return seat_->handle().status(); }
 
-std::string Service::metrics() const { return server_->metrics().Text(); }
+std::string Service::metrics() const { return seat_->handle().metrics().Text(); }
 
-void Service::Stop() { server_->Stop(); }
+void Service::Stop() { seat_->handle().Stop(); }
 
 Status Service::Wait() {
   if (IsLoopThread())
     return {ErrorCode::kInvalidArgument, "Wait was called in a callback or in the state machine"};
   std::optional<Status> outcome;
-  while (!outcome) outcome = server_->WaitFor(std::chrono::hours{1});
+  while (!outcome) outcome = seat_->handle().WaitFor(std::chrono::hours{1});
   if (!outcome->ok()) cli::FlushErrorLines();  // the program may end without an exit
   return *outcome;
 }

@@ -7,6 +7,13 @@
 
 namespace paxos::service::detail {
 
+using Phase = GroupHandle::Phase;
+
+GroupHandle* HostGroups::HandleOf(const Taken& taken, Phase phase) {
+  if (taken.group == nullptr || taken.group->handle.phase() != phase) return nullptr;
+  return &taken.group->handle;
+}
+
 Result<std::shared_ptr<HostedGroup>> HostGroups::Take(const std::string& name,
                                                       std::unique_ptr<HostedGroup> group,
                                                       const CheckRoom& check_room) {
@@ -35,9 +42,10 @@ Result<std::shared_ptr<HostedGroup>> HostGroups::Take(const std::string& name,
 void HostGroups::Release(const std::string& name, std::unique_ptr<HostedGroup> group) {
   std::unique_lock lock(mutex_);
   taken_.at(name).group = nullptr;
-  if (const auto last = group->past_metrics()) {
-    AddCounters(past_, *last);
-    const ServerVerdict& end = last->facts.status.verdict;
+  if (group->handle.phase() == Phase::kDestroyed) {
+    const ServerMetrics last = group->handle.metrics();
+    AddCounters(past_, last);
+    const ServerVerdict& end = last.facts.status.verdict;
     if (end.state == ServerState::kFailed || end.state == ServerState::kOutOfSpace) ++failures_;
     if (notes_.contains(name) && notes_[name].verdict.state == ServerState::kStopped)
       notes_[name].verdict = end;
@@ -66,7 +74,7 @@ void HostGroups::Forget(const std::string& name) {
 ServerVerdict HostGroups::VerdictOf(const std::string& name, const ReplicaInfo& note) const {
   const auto found = taken_.find(name);
   if (found == taken_.end() || found->second.group == nullptr) return note.verdict;
-  return found->second.group->VerdictOfReplay().value_or(note.verdict);
+  return found->second.group->handle.replay().verdict().value_or(note.verdict);
 }
 
 HostMetrics HostGroups::Measure(Shown shown, const std::string& pattern) const {
@@ -74,11 +82,11 @@ HostMetrics HostGroups::Measure(Shown shown, const std::string& pattern) const {
   const std::lock_guard lock(mutex_);
   HostMetrics all{.past = past_, .failures = failures_};
   for (const auto& [name, taken] : taken_) {
-    if (taken.group == nullptr || !net::detail::NamesGroup(wanted, name)) continue;
-    if (auto metrics = taken.group->metrics())
-      all.groups.emplace(name, *std::move(metrics));
-    else if (const auto last = taken.group->past_metrics())
-      AddCounters(all.past, *last);
+    if (!net::detail::NamesGroup(wanted, name)) continue;
+    if (const GroupHandle* started = HandleOf(taken, Phase::kStarted))
+      all.groups.emplace(name, started->metrics());
+    else if (const GroupHandle* destroyed = HandleOf(taken, Phase::kDestroyed))
+      AddCounters(all.past, destroyed->metrics());
   }
   if (shown == Shown::kServices) return all;
   for (const auto& [name, note] : notes_) {
@@ -109,18 +117,19 @@ std::optional<ReplicaInfo> HostGroups::Describe(const std::string& name) const {
   if (!notes_.contains(name)) return std::nullopt;
   ReplicaInfo replica = notes_.at(name);
   replica.verdict = VerdictOf(name, replica);
-  const HostedGroup* const group = taken_.contains(name) ? taken_.at(name).group : nullptr;
-  if (auto metrics = group != nullptr ? group->metrics() : std::nullopt) {
-    replica.node = metrics->facts.members.node;
-    replica.verdict = metrics->facts.status.verdict;
-    // The note may be from before its directory was finished.
-    if (replica.instance == InstanceKey{}) replica.instance = KeyOf(metrics->facts.members);
-    replica.instance.id = metrics->instance;
-    if (group->HasEnded()) return replica;
-    replica.moved = std::move(metrics->moved);
-    replica.members = std::move(metrics->facts.members);
-    replica.status = std::move(metrics->facts.status);
-  }
+  GroupHandle* const group =
+      taken_.contains(name) ? HandleOf(taken_.at(name), Phase::kStarted) : nullptr;
+  if (group == nullptr) return replica;
+  ServerMetrics metrics = group->metrics();
+  replica.node = metrics.facts.members.node;
+  replica.verdict = metrics.facts.status.verdict;
+  // The note may be from before its directory was finished.
+  if (replica.instance == InstanceKey{}) replica.instance = KeyOf(metrics.facts.members);
+  replica.instance.id = metrics.instance;
+  if (group->WaitFor(Duration{})) return replica;
+  replica.moved = std::move(metrics.moved);
+  replica.members = std::move(metrics.facts.members);
+  replica.status = std::move(metrics.facts.status);
   return replica;
 }
 
@@ -128,7 +137,7 @@ std::set<std::string> HostGroups::ChosenLeads() const {
   std::set<std::string> names;
   const std::lock_guard lock(mutex_);
   for (const auto& [name, taken] : taken_)
-    if (taken.group != nullptr && taken.group->IsLeadChosen()) names.insert(name);
+    if (taken.group != nullptr && taken.group->handle.is_lead_chosen()) names.insert(name);
   return names;
 }
 
@@ -141,7 +150,7 @@ std::map<std::string, MembersStatus> HostGroups::Members() const {
   std::map<std::string, MembersStatus> all;
   const std::lock_guard lock(mutex_);
   for (const auto& [name, taken] : taken_) {
-    auto members = taken.group != nullptr ? taken.group->MembersIfLed() : std::nullopt;
+    auto members = taken.group != nullptr ? taken.group->handle.MembersIfLed() : std::nullopt;
     if (members) all.emplace_hint(all.end(), name, *std::move(members));
   }
   return all;
@@ -150,26 +159,28 @@ std::map<std::string, MembersStatus> HostGroups::Members() const {
 void HostGroups::HandOver(const std::string& name, NodeId to) {
   const std::lock_guard lock(mutex_);
   const auto found = taken_.find(name);
-  if (found != taken_.end() && found->second.group != nullptr) found->second.group->HandOver(to);
+  if (found != taken_.end() && found->second.group != nullptr)
+    found->second.group->handle.HandOver(to);
 }
 
 void HostGroups::StopOne(const std::string& name) {
   const std::lock_guard lock(mutex_);
   const auto found = taken_.find(name);
-  if (found != taken_.end() && found->second.group != nullptr) found->second.group->Stop();
+  if (found != taken_.end() && found->second.group != nullptr) found->second.group->handle.Stop();
 }
 
 void HostGroups::Stop() {
   const std::lock_guard lock(mutex_);
   is_stopping_ = true;
   for (const auto& [name, taken] : taken_)
-    if (taken.group != nullptr) taken.group->Stop();
+    if (taken.group != nullptr) taken.group->handle.Stop();
   stopping_.notify_all();
 }
 
 void HostGroups::Wait() {
   const auto has_ended = [](const auto& each) {
-    return each.second.group != nullptr && each.second.group->HasEnded();
+    GroupHandle* const started = HandleOf(each.second, Phase::kStarted);
+    return started != nullptr && started->WaitFor(Duration{}).has_value();
   };
   std::unique_lock lock(mutex_);
   stopping_.wait(lock, [this] { return is_stopping_; });

@@ -64,6 +64,8 @@ class HostGroups : public std::enable_shared_from_this<HostGroups> {
     bool counts = false;
   };
 
+  // Null unless the group is taken and in that phase. The caller holds the mutex.
+  static GroupHandle* HandleOf(const Taken& taken, GroupHandle::Phase phase);
   // Of a group whose server does not run yet, or any more. The caller holds the mutex.
   [[nodiscard]] ServerVerdict VerdictOf(const std::string& name, const ReplicaInfo& note) const;
   void Release(const std::string& name, std::unique_ptr<HostedGroup> group);

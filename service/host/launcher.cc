@@ -67,11 +67,11 @@ Result<LaunchOptions> Launcher::Take(const std::string& group, const ServiceOpti
   auto hosted = host_.groups.Take(
       group,
       std::make_unique<HostedGroup>(group, host_.environment, host_.network.PortsFor(options.tls),
-                                    host_.journal.for_groups(), host_.tables),
+                                    host_.journal.for_groups(), &host_.tables),
       check_room);
   if (!hosted) return hosted.error().WithoutEffect();
   options.hosted = *std::move(hosted);
-  options.io = &options.hosted->io();
+  options.io = &options.hosted->place->io();
   if (use == Use::kFiles) return options;
   if (Status replayed = host_.journal.Replay(group); !replayed.ok())
     return replayed.WithoutEffect();
@@ -145,7 +145,7 @@ Status Launcher::CheckIsNewName(const std::string& group) const {
 }
 
 Status Launcher::Init(const LaunchOptions& taken, const std::vector<std::string>& servers) const {
-  const std::string& group = taken.hosted->name();
+  const std::string& group = taken.hosted->name;
   for (const Status& checked : {CheckListsThisHost(servers), CheckIsNewName(group)})
     if (!checked.ok()) return checked;
   return ServiceLaunch::Init(taken, {group, host_.self.name, servers});
@@ -156,7 +156,7 @@ Status Launcher::InitIn(const Origin& origin, const LaunchOptions& taken,
                         const std::vector<std::string>& servers, const std::string& path,
                         std::unique_ptr<ServiceMachine> machine) const {
   if (Status listed = CheckListsThisHost(servers); !listed.ok()) return listed;
-  const Founding founding{taken.hosted->name(), host_.self.name, servers};
+  const Founding founding{taken.hosted->name, host_.self.name, servers};
   if (origin.backup) return RestoreIn(origin, taken, founding, path, std::move(machine));
   const Result<Setup> setup = PrepareToFound(taken, founding, origin);
   return setup ? service::MakeDirectory(taken.directory, *setup) : setup.error();
@@ -164,7 +164,7 @@ Status Launcher::InitIn(const Origin& origin, const LaunchOptions& taken,
 
 Joining Launcher::Complete(const LaunchOptions& taken, Joining joining) const {
   joining.self = host_.options.self;
-  joining.cluster = taken.hosted->name();
+  joining.cluster = taken.hosted->name;
   return joining;
 }
 

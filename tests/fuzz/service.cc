@@ -53,9 +53,12 @@ class LoneServer {
     const std::string self =
         "a=127.0.0.1:" + std::to_string(ports[0]) + ",127.0.0.1:" + std::to_string(ports[1]);
     PAXOS_CHECK("FUZZ", Service::Init(options, {"fuzz", "a", {self}}).ok());
-    server_ = *Group::Start(
-        runtime_, detail::LaunchOptions(options), *ReadSetup(options.directory), machine_,
-        [](Ending /*ending*/, const Status& why) { PAXOS_CHECK("FUZZ", why.ok(), why); });
+    const Log no_failure = [](Severity severity, const std::string& line) {
+      PAXOS_CHECK("FUZZ", severity != Severity::kError, line);
+    };
+    handle_.OnOpening(loop_, machine_, no_failure);
+    server_ = *Group::Start(runtime_, detail::LaunchOptions(options), *ReadSetup(options.directory),
+                            machine_, handle_);
   }
   ~LoneServer() {
     server_.reset();
@@ -106,8 +109,10 @@ class LoneServer {
   }
 
   std::string folder_ = std::filesystem::temp_directory_path() / "quorate-fuzz-XXXXXX";
-  net::Runtime runtime_;
-  Echo machine_;
+  net::detail::Loop loop_{nullptr};  // it is never started
+  net::Runtime& runtime_ = loop_.runtime();
+  WatchedMachine machine_{std::make_unique<Echo>(), [](Severity, const std::string&) {}};
+  detail::GroupHandle handle_;
   std::unique_ptr<Group> server_;
   Random random_{1};
   RequestId awaited_;
