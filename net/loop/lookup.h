@@ -7,27 +7,25 @@
 #include <vector>
 
 #include "net/loop/address.h"
+#include "net/loop/bell.h"
 #include "quorate/result.h"
 
 namespace paxos::net {
-
-class Runtime;
 
 class Lookup {
  public:
   // As Resolve (address.h) has it.
   using Found = Result<std::vector<Address>>;
 
-  // `done` is called once, from the loop; it may destroy the Lookup.
+  // `done` is called once, from the loop; it may destroy the Lookup. Any thread may destroy `done`.
   Lookup(Runtime& runtime, const Address& address, std::function<void(const Found&)> done);
   // Nothing is called any more.
-  ~Lookup();
+  ~Lookup() { bell_->TurnOff(); }
   Lookup(const Lookup&) = delete;
   Lookup& operator=(const Lookup&) = delete;
 
  private:
-  struct Shared;
-  std::shared_ptr<Shared> shared_;
+  std::shared_ptr<detail::Bell> bell_;
 };
 
 }  // namespace paxos::net
