@@ -302,13 +302,9 @@ void TcpTransport::LinkDown(NodeId id) {
   if (std::exchange(table_.peers.at(id).is_up, false)) table_.events->OnLinkDown(id);
 }
 
-void TcpTransport::OnLinkEnds(NodeId id, const Status& why) {
-  if (table_.peers.at(id).is_up && table_.IsListed(id))
-    refusals_.NoteTrouble(id, why.Annotate("the link ended"));
-}
-
-void TcpTransport::OnLinkLost(NodeId id) {
+void TcpTransport::OnLinkLost(NodeId id, const Status& why) {
   Peer& peer = table_.peers.at(id);
+  if (peer.is_up && peer.listed) refusals_.NoteTrouble(id, why.Annotate("the link ended"));
   peer.link.reset();
   peer.dialed_at.reset();
   outbox_.spares().Reconsider();
@@ -323,11 +319,8 @@ void TcpTransport::OnGreetingFailed(const std::string& remote, const Status& why
 void TcpTransport::OnHelloRefused(const Hello& theirs, const Status& why) {
   refusals_.OnHelloRefused(theirs, why);
 }
-void TcpTransport::OnDialRefused(NodeId id, DialFailure how, const Status& why) {
-  refusals_.OnDialRefused(id, how, why);
-}
-void TcpTransport::OnDialUnanswered(NodeId id, const Status& why) {
-  refusals_.OnDialUnanswered(id, why);
+void TcpTransport::OnDialFailed(NodeId id, DialFailure how, const Status& why) {
+  refusals_.OnDialFailed(id, how, why);
 }
 void TcpTransport::OnTurnedDown(const HelloRefused& refused) {
   static_cast<void>(installation_.NoteIfStranger(refused.by));

@@ -241,12 +241,10 @@ class TcpTransport final : public Transport,
   void OnArrived(std::unique_ptr<Connection> connection, const Hello& theirs) override;
   void OnTurnedDown(const HelloRefused& refused) override;
   void OnDialed(NodeId peer, std::unique_ptr<Connection> connection, const Hello& theirs) override;
-  void OnDialRefused(NodeId peer, DialFailure how, const Status& why) override;
-  void OnDialUnanswered(NodeId peer, const Status& why) override;
+  void OnDialFailed(NodeId peer, DialFailure how, const Status& why) override;
   void OnEnvelope(const Envelope& envelope) override;
   void OnConfirmed(NodeId peer, const Hello& theirs) override;
-  void OnLinkEnds(NodeId peer, const Status& why) override;
-  void OnLinkLost(NodeId peer) override;
+  void OnLinkLost(NodeId peer, const Status& why) override;
   void OnRefusedBy(NodeId peer, const Status& why) override;
   [[nodiscard]] PersistSeq Durable() const override;
 

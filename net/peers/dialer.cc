@@ -84,8 +84,7 @@ void PeerDialer::OnDialFailed(DialFailure how, const Status& why) {
   else if (!backs_off_since_)
     backs_off_since_ = Now();
   Schedule(NextDelay());
-  if (how == DialFailure::kUnreachable) return events_.OnDialUnanswered(peer_, why);
-  events_.OnDialRefused(peer_, how, why);
+  events_.OnDialFailed(peer_, how, why);
 }
 
 }  // namespace paxos::net

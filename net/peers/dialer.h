@@ -18,9 +18,7 @@ class PeerDialerEvents {
   virtual void OnDialed(NodeId peer, std::unique_ptr<Connection> connection,
                         const Hello& theirs) = 0;
   // It goes on dialing.
-  virtual void OnDialRefused(NodeId peer, DialFailure how, const Status& why) = 0;
-  // Nobody is there, or the name is not known. It goes on dialing.
-  virtual void OnDialUnanswered(NodeId /*peer*/, const Status& /*why*/) {}
+  virtual void OnDialFailed(NodeId peer, DialFailure how, const Status& why) = 0;
 };
 
 struct PeerDialerOptions {

@@ -75,8 +75,7 @@ Status PeerLink::OnHelloRefused(const Frame& frame) {
 }
 
 void PeerLink::OnClosed(Connection& /*connection*/, const Status& why) {
-  events_.OnLinkEnds(peer_, why);
-  events_.OnLinkLost(peer_);
+  events_.OnLinkLost(peer_, why);
 }
 
 }  // namespace paxos::net

@@ -25,10 +25,8 @@ class PeerLinkEvents {
   virtual void OnEnvelope(const Envelope& envelope) = 0;
   // The dialer has accepted our hello as we did its.
   virtual void OnConfirmed(NodeId peer, const Hello& theirs) = 0;
-  // Told first: why the link ends.
-  virtual void OnLinkEnds(NodeId /*peer*/, const Status& /*why*/) {}
   // Closed or broken. Destroys the link.
-  virtual void OnLinkLost(NodeId peer) = 0;
+  virtual void OnLinkLost(NodeId peer, const Status& why) = 0;
   // What this node's disk holds now.
   [[nodiscard]] virtual PersistSeq Durable() const = 0;
   // The peer, whose hello we accepted, does not accept ours.

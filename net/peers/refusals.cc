@@ -77,7 +77,8 @@ void Refusals::OnGreetingFailed(const std::string& remote, const Status& why) {
 
 void Refusals::OnHelloRefused(const Hello& theirs, const Status& /*why*/) { refused_ = theirs; }
 
-void Refusals::OnDialRefused(NodeId id, DialFailure how, const Status& why) {
+void Refusals::OnDialFailed(NodeId id, DialFailure how, const Status& why) {
+  if (how == DialFailure::kUnreachable) return OnDialUnanswered(id, why);
   if (how == DialFailure::kTheyRefused) return OnRefusedBy(id, why);
   if (why.code() == ErrorCode::kDamaged) return NoteRefusalUnlessLinkFollows(id, WithoutBlame(why));
   NoteRefusal(id, why);

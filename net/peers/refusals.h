@@ -29,8 +29,7 @@ class Refusals {
   // As the transport is told by its listener, its dialers and its links.
   void OnGreetingFailed(const std::string& remote, const Status& why);
   void OnHelloRefused(const Hello& theirs, const Status& why);
-  void OnDialRefused(NodeId id, DialFailure how, const Status& why);
-  void OnDialUnanswered(NodeId id, const Status& why);
+  void OnDialFailed(NodeId id, DialFailure how, const Status& why);
   void OnTurnedDown(const Hello& ours, const HelloRefused& refused);
   void OnRefusedBy(NodeId id, const Status& why);
   // There is no link for another reason than a refusal.
@@ -39,6 +38,7 @@ class Refusals {
  private:
   static constexpr Duration kStrangerMemory = std::chrono::hours{1};
 
+  void OnDialUnanswered(NodeId id, const Status& why);
   void NoteRefusal(NodeId id, const Status& why);
   void NoteRefusalUnlessLinkFollows(NodeId id, const Status& why);
   void Tell(NodeId id, const Status& why);

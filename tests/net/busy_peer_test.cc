@@ -101,7 +101,7 @@ TEST_F(BusyPeerTest, IsReadWhileATimerIsAlwaysDue) {
 struct LinkRecorder final : PeerLinkEvents {
   void OnEnvelope(const Envelope& /*envelope*/) override { has_heard = true; }
   void OnConfirmed(NodeId /*peer*/, const Hello& /*theirs*/) override {}
-  void OnLinkLost(NodeId /*peer*/) override {}
+  void OnLinkLost(NodeId /*peer*/, const Status& /*why*/) override {}
   [[nodiscard]] PersistSeq Durable() const override { return {}; }
   void OnRefusedBy(NodeId /*peer*/, const Status& /*why*/) override {}
   bool has_heard = false;
