@@ -147,7 +147,7 @@ bool TcpTransport::CloseIfOfAnotherHost(NodeId id) {
 
 void TcpTransport::Unlist(NodeId id) {
   Peer& peer = table_.peers.at(id);
-  DropDialer(peer);
+  peer.dialer.reset();
   peer.listed.reset();
   if (peer.link == nullptr) table_.peers.erase(id);
 }
@@ -156,22 +156,15 @@ void TcpTransport::Unlist(NodeId id) {
 void TcpTransport::FitDialer(NodeId id) {
   Peer& peer = table_.peers.at(id);
   const std::optional<Address> address = peer.listed ? peer.listed->address : std::nullopt;
-  if (!address) return DropDialer(peer);
+  if (!address) return peer.dialer.reset();
   const bool is_dialed =
       table_.MembersMayChange() ? *address != options_.listen : id > options_.self;
-  if (!is_dialed) return DropDialer(peer);
+  if (!is_dialed) return peer.dialer.reset();
   if (peer.dialer != nullptr) return peer.dialer->SetAddress(*address);
-  peer.dialer =
-      std::make_unique<PeerDialer>(runtime_, id, *address, MakeDialerOptions(),
-                                   hellos_.MakeGreeting(id), Mix(options_.seed, id.value()), *this);
+  peer.dialer = std::make_unique<PeerDialer>(runtime_, id, *address, MakeDialerOptions(),
+                                             hellos_.MakeGreeting(id),
+                                             Mix(options_.seed, id.value()), *this, stats_);
   if (peer.link == nullptr) BeginDialing(id);
-}
-
-void TcpTransport::DropDialer(Peer& peer) {
-  if (peer.dialer == nullptr) return;
-  stats_.dials += peer.dialer->dials();
-  stats_.dials_failed += peer.dialer->dials_failed();
-  peer.dialer.reset();
 }
 
 void TcpTransport::BeginDialing(NodeId id) {
@@ -335,9 +328,6 @@ TcpTransportStats TcpTransport::stats() const {
     if (!peer.listed) continue;
     stats.links_up += peer.link != nullptr ? 1 : 0;
     if (peer.link != nullptr && peer.link->connection().is_encrypted()) ++stats.links_encrypted;
-    if (peer.dialer == nullptr) continue;
-    stats.dials += peer.dialer->dials();
-    stats.dials_failed += peer.dialer->dials_failed();
   }
   return stats;
 }

@@ -264,7 +264,6 @@ class TcpTransport final : public Transport,
   void Unlist(NodeId id);
   void NoteVoters();
   void FitDialer(NodeId id);
-  void DropDialer(Peer& peer);
   void BeginDialing(NodeId id);
 
   Runtime& runtime_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/tcp_transport.h"
+
 namespace paxos::net {
 namespace {
 
@@ -21,7 +23,7 @@ constexpr std::uint64_t kUrgentDials = 12;
 
 PeerDialer::PeerDialer(Runtime& runtime, NodeId peer, const Address& address,
                        const PeerDialerOptions& options, Greeting greeting, std::uint64_t seed,
-                       PeerDialerEvents& events)
+                       PeerDialerEvents& events, TcpTransportStats& stats)
     : runtime_(runtime),
       peer_(peer),
       address_(address),
@@ -29,6 +31,7 @@ PeerDialer::PeerDialer(Runtime& runtime, NodeId peer, const Address& address,
       greeting_(std::move(greeting)),
       random_(seed),
       events_(events),
+      stats_(stats),
       timer_(runtime) {}
 
 void PeerDialer::Begin() { BeginAfter(Duration{0}); }
@@ -49,6 +52,7 @@ void PeerDialer::Stop() {
 void PeerDialer::Schedule(Duration delay) {
   timer_.SetAfter(delay, [this] {
     attempt_began_ = Now();
+    ++stats_.dials;
     DialOptions options = options_.dial;
     options.is_urgent = ++dials_ <= kUrgentDials;
     dial_ = std::make_unique<Dial>(runtime_, address_, options, greeting_, *this, options_.trunks);
@@ -77,7 +81,7 @@ void PeerDialer::OnConnected(std::unique_ptr<Connection> connection, const Hello
 
 void PeerDialer::OnDialFailed(DialFailure how, const Status& why) {
   dial_.reset();
-  ++dials_failed_;
+  ++stats_.dials_failed;
   ++failures_;
   if (why.code() != ErrorCode::kNotPermitted && options_.trunks == nullptr)
     backs_off_since_.reset();

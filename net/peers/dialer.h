@@ -12,6 +12,8 @@
 
 namespace paxos::net {
 
+struct TcpTransportStats;
+
 class PeerDialerEvents {
  public:
   virtual ~PeerDialerEvents() = default;
@@ -33,10 +35,10 @@ struct PeerDialerOptions {
 
 class PeerDialer final : public DialEvents {
  public:
-  // `events` must outlive it.
+  // `events` must outlive it, and so must `stats`, in which it counts its dials.
   PeerDialer(Runtime& runtime, NodeId peer, const Address& address,
              const PeerDialerOptions& options, Greeting greeting, std::uint64_t seed,
-             PeerDialerEvents& events);
+             PeerDialerEvents& events, TcpTransportStats& stats);
 
   // Until OnDialed. Again when the link that came of it is lost.
   void Begin();
@@ -48,8 +50,6 @@ class PeerDialer final : public DialEvents {
 
   // Internal. As Dial::FindsStarting.
   [[nodiscard]] bool FindsStarting() const { return dial_ != nullptr && dial_->FindsStarting(); }
-  [[nodiscard]] std::uint64_t dials() const { return dials_; }
-  [[nodiscard]] std::uint64_t dials_failed() const { return dials_failed_; }
 
   void OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) override;
   void OnDialFailed(DialFailure how, const Status& why) override;
@@ -65,6 +65,7 @@ class PeerDialer final : public DialEvents {
   const Greeting greeting_;
   Random random_;
   PeerDialerEvents& events_;
+  TcpTransportStats& stats_;
   Timer timer_;
   std::unique_ptr<Dial> dial_;
   Instant attempt_began_{};
@@ -72,7 +73,6 @@ class PeerDialer final : public DialEvents {
   std::optional<Instant> backs_off_since_;
   std::uint32_t failures_ = 0;  // in a row
   std::uint64_t dials_ = 0;
-  std::uint64_t dials_failed_ = 0;
 };
 
 }  // namespace paxos::net
