@@ -62,7 +62,6 @@ class Listener::Port final : public GreeterEvents, public std::enable_shared_fro
   void RouteChannels(ClusterId cluster);
   void GreetChannel(std::shared_ptr<detail::ChannelHandle> channel);
   Greeter& BeginGreeting(std::unique_ptr<Connection> connection);
-  std::unique_ptr<Greeter> Forget(Greeter& greeter);
 
   Runtime& runtime_;
   const ListenerOptions options_;
@@ -171,25 +170,18 @@ Greeter& Listener::Port::BeginGreeting(std::unique_ptr<Connection> connection) {
 }
 
 void Listener::Port::OnGreeted(Greeter& greeter, const Hello& theirs) {
-  const auto finished = Forget(greeter);
+  const auto finished = std::move(greeters_.extract(&greeter).mapped());
   events_.OnConnection(finished->Take(), theirs);
 }
 
 void Listener::Port::OnGreetingFailed(Greeter& greeter, GreetingFailure how, const Status& why) {
-  const auto finished = Forget(greeter);
+  const auto finished = std::move(greeters_.extract(&greeter).mapped());
   // A host asks a lone server for a trunk, and then dials it directly.
   // An administrator asks it likewise whether it is a host.
   const ClusterId wanted = finished->theirs().value_or(Hello{}).cluster;
   if (wanted == detail::kTrunkCluster || wanted == detail::kHostCluster) return;
   if (how == GreetingFailure::kWeRefused) events_.OnHelloRefused(*finished->theirs(), why);
   events_.OnGreetingFailed(finished->connection().remote(), why);
-}
-
-std::unique_ptr<Greeter> Listener::Port::Forget(Greeter& greeter) {
-  const auto found = greeters_.find(&greeter);
-  auto forgotten = std::move(found->second);
-  greeters_.erase(found);
-  return forgotten;
 }
 
 // ---- Listener -------------------------------------------------------------------------------
