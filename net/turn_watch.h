@@ -32,7 +32,6 @@ class TurnWatch {
   // The loop has something to do. It was to wake at `due` at the latest. Only the first call of a
   // turn counts.
   void Begin(Instant now, Instant due);
-  [[nodiscard]] bool HasBegun() const { return has_begun_; }
   // What was not named before took until now.
   void EndPart(TurnPart part, Instant now);
   // None if the turn was not slow.

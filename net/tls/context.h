@@ -45,9 +45,5 @@ Result<std::set<std::string>> ReadRetiredUsers(const std::string& path);
 // kInvalidArgument, as in Tls::Load. If the set is refused as not valid yet, `*begin` is told the
 // time of day from which it is worth another try.
 Result<TlsContext> MakeTlsContext(const PemFiles& files, std::optional<std::time_t>* begin);
-inline Result<TlsContext> MakeTlsContext(const PemFiles& files) {
-  std::optional<std::time_t> begin;
-  return MakeTlsContext(files, &begin);
-}
 
 }  // namespace paxos::net
