@@ -148,10 +148,6 @@ void Trunks::OnEnd(TrunkSocket& socket, const Status& why) {
   sockets_.erase(&socket);
 }
 
-void Trunks::EndAll(const Status& why) {
-  while (!sockets_.empty()) OnEnd(*sockets_.begin()->first, why);
-}
-
 void Trunks::TearDown() {
   const Status why(ErrorCode::kUnavailable, "the trunk was closed on this side");
   paxos::detail::MutexLock lock(mutex_);
@@ -160,7 +156,7 @@ void Trunks::TearDown() {
   lock.unlock();
   listener_.reset();
   tick_.reset();
-  EndAll(why);
+  while (!sockets_.empty()) OnEnd(*sockets_.begin()->first, why);
 }
 
 }  // namespace paxos::net::detail

@@ -54,7 +54,6 @@ class Trunks final : private TrunkSocketEvents, private ListenerEvents, private 
   std::shared_ptr<Trunk> TrunkTo(const Address& address) PAXOS_REQUIRES(mutex_);
   void BeginDial(const Address& address, const std::shared_ptr<Trunk>& trunk);
   void Tick();
-  void EndAll(const Status& why);
   void TearDown();
 
   void OnConnection(std::unique_ptr<Connection> connection, const Hello& theirs) override;

@@ -14,8 +14,9 @@ Status StatusOfChannel(ChannelEnd end) {
               "this host takes no more channels for the group: see HostOptions::clients_max"};
     case ChannelEnd::kDialDirectly:
       return NoTrunkThere();
-    case ChannelEnd::kDialAnew:
-      return TrunkIsOutdated();
+    case ChannelEnd::kDialAnew:  // on a trunk with a new handshake
+      return Status(ErrorCode::kUnavailable, "the certificates of the trunk have changed")
+          .WithReason(ErrorReason::kOutdatedTrunk);
     default:
       return {ErrorCode::kUnavailable, "closed by the other side"};
   }
@@ -28,11 +29,6 @@ using paxos::detail::MutexLock;
 Status NoTrunkThere() {
   return Status(ErrorCode::kUnavailable, "the group is not on a trunk there")
       .WithReason(ErrorReason::kNoTrunk);
-}
-
-Status TrunkIsOutdated() {
-  return Status(ErrorCode::kUnavailable, "the certificates of the trunk have changed")
-      .WithReason(ErrorReason::kOutdatedTrunk);
 }
 
 std::optional<ChannelId> Trunk::Open(ClusterId cluster) {

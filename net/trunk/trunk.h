@@ -32,8 +32,6 @@ inline constexpr ClusterId kHostCluster{0xffff'0068'6f73'7401};
 
 // How a channel ends whose group has to be dialed without a trunk.
 Status NoTrunkThere();
-// How a channel ends that has to be opened again, on a trunk with a new handshake.
-Status TrunkIsOutdated();
 
 class Trunk {
  public:
