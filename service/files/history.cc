@@ -7,8 +7,8 @@
 #include "paxos/codec/crc32c.h"
 #include "paxos/typed/shapes/cursor.h"
 #include "service/files/journal_share.h"
-#include "service/files/setup.h"
 #include "storage/files/file_system.h"
+#include "storage/files/replace_file.h"
 #include "storage/seal.h"
 
 namespace paxos::service::detail {
@@ -45,7 +45,7 @@ Result<std::string> ReadNewestHistory(const std::string& directory) {
 Status History::Inherit(const std::string& directory, const Outline& outline) {
   std::string sealed;
   storage::SealTo(kHistoryFile, Kept{outline}, &sealed);
-  return ReplaceFile(directory, kHistoryFile, sealed);
+  return storage::ReplaceFile(directory + "/" + kHistoryFile, sealed);
 }
 
 History::History(std::string directory, Log log, storage::Worker* writer)
@@ -289,7 +289,7 @@ void History::Save() {
   AwaitSaving();
   if (kept_.last == CommandIndex{}) return;
   if (put_) return put_(kHistoryFile, Sealed());
-  OnSaved(ReplaceFile(directory_, kHistoryFile, Sealed()));
+  OnSaved(storage::ReplaceFile(directory_ + "/" + kHistoryFile, Sealed()));
 }
 
 void History::OnSaved(const Status& saved) {

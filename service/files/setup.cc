@@ -51,11 +51,6 @@ std::string Setup::ClientAddressesOfOthers() const {
   return list;
 }
 
-Result<Setup> SetupOfFounder(const std::string& cluster, const std::string& self,
-                             const std::vector<std::string>& servers, std::uint32_t alpha) {
-  return detail::SetupOfFounderIn({}, cluster, self, servers, alpha);
-}
-
 Result<Setup> detail::SetupOfFounderIn(const Origin& origin, const std::string& cluster,
                                        const std::string& self,
                                        const std::vector<std::string>& servers,
@@ -107,7 +102,7 @@ Status detail::MakeDirectory(const std::string& directory, const Setup& setup,
     if (Status filled = fill(draft); !filled.ok()) return filled;
     std::string sealed;
     storage::SealTo(kSetupFile, setup, &sealed);
-    return ReplaceFile(draft, kSetupFile, sealed);
+    return storage::ReplaceFile(draft + "/" + kSetupFile, sealed);
   };
   return storage::detail::MakeDataDirectory(
       directory, {.identity = identity, .genesis = setup.genesis(), .fill = fill_all});
@@ -124,10 +119,6 @@ Result<Setup> detail::ReadSetupEvenIfNearlyMade(const std::string& directory) {
   const std::string below = storage::detail::MakingPath(directory);
   return ReadSetupFile(storage::Exists(below + "/" + kSetupFile).value_or(true) ? below
                                                                                 : directory);
-}
-
-Status ReplaceFile(const std::string& directory, const std::string& name, std::string_view bytes) {
-  return storage::ReplaceFile(directory + "/" + name, bytes);
 }
 
 }  // namespace paxos::service

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <functional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "paxos/core/configuration.h"
@@ -31,19 +30,13 @@ struct Setup {
   friend PAXOS_SERIALIZE(Setup, cluster, self, alpha, founders, others);
 };
 
-// `servers` as ParseServer reads them; `self` is the name of one.
-Result<Setup> SetupOfFounder(const std::string& cluster, const std::string& self,
-                             const std::vector<std::string>& servers, std::uint32_t alpha);
-
 // Makes the data directory, and those above it.
 Status MakeDirectory(const std::string& directory, const Setup& setup);
 // kNotFound: there is no data directory.
 Result<Setup> ReadSetup(const std::string& directory);
 
-// Writes a file durably, whole or not at all, for its owner alone.
-Status ReplaceFile(const std::string& directory, const std::string& name, std::string_view bytes);
-
 namespace detail {
+// `servers` as ParseServer reads them; `self` is the name of one.
 Result<Setup> SetupOfFounderIn(const Origin& origin, const std::string& cluster,
                                const std::string& self, const std::vector<std::string>& servers,
                                std::uint32_t alpha);

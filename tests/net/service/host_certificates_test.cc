@@ -2,6 +2,7 @@
 #include "quorate/admin.h"
 #include "quorate/host.h"
 #include "service/files/setup.h"
+#include "storage/files/replace_file.h"
 #include "storage/seal.h"
 #include "tests/net/service/hosts.h"
 
@@ -151,7 +152,7 @@ TEST_F(HostCertificateTest, PeersRefuseAHostThatSpeaksForTheMemberOfAnother) {
   setup.self.name = "d";
   std::string sealed;
   storage::SealTo("service", setup, &sealed);
-  ASSERT_EQ(ReplaceFile(directory, "service", sealed), Status::Ok());
+  ASSERT_EQ(storage::ReplaceFile(directory + "/service", sealed), Status::Ok());
   std::filesystem::rename(directory, HostOf('d').DirectoryOf("one"));
   ASSERT_EQ(StartGroup('d', "one"), Status::Ok());
   EXPECT_TRUE(lines_.Await("the certificate of host d came with the hello of the member b"));

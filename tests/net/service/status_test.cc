@@ -134,7 +134,8 @@ TEST_F(TrueStatusTest, AStoredNameOpensAndIsEscaped) {
   const std::string name = "m\xfcnchen";
   const std::string self = name + Server('a').substr(1);
   const std::uint32_t alpha = options_.tuning.replica.alpha;
-  ASSERT_EQ(MakeDirectory(folder_ / "host/groups/one", *SetupOfFounder("one", name, {self}, alpha)),
+  ASSERT_EQ(MakeDirectory(folder_ / "host/groups/one",
+                          *detail::SetupOfFounderIn({}, "one", name, {self}, alpha)),
             Status::Ok());
   const auto host = *Host::Open(
       {.directory = folder_ / "host", .self = self, .log = lines_.log(), .free_bytes_min = 0});
