@@ -62,8 +62,8 @@ bool StartWriter(const std::function<void()>& run) try {
 }  // namespace
 
 struct LineWriter::Shared {
-  Shared(int file, std::string who, std::size_t max)
-      : fd(file), name(std::move(who)), bytes_max(max) {}
+  Shared(int file, std::size_t max, GapLine make_gap_line)
+      : fd(file), bytes_max(max), gap_line(std::move(make_gap_line)) {}
 
   void Run();
   void WriteNext(std::unique_lock<std::timed_mutex>& lock);
@@ -71,9 +71,8 @@ struct LineWriter::Shared {
   [[nodiscard]] std::string TextOf(const std::string& line, std::uint64_t missing) const;
 
   const int fd;
-  const std::string name;
   const std::size_t bytes_max;
-  GapLine gap_line = nullptr;
+  const GapLine gap_line;
   // Guards what follows; never held while writing. Timed: a thread that runs out of memory with it
   // in its hands flushes before the process aborts.
   std::timed_mutex mutex;
@@ -89,10 +88,7 @@ struct LineWriter::Shared {
 
 std::string LineWriter::Shared::TextOf(const std::string& line, std::uint64_t missing) const {
   std::string text = is_torn ? "\n" : "";
-  if (missing > 0 && gap_line != nullptr) return text + gap_line(missing) + '\n' + line + '\n';
-  if (missing > 0)
-    text += name + ": lines missing here: " + std::to_string(missing) +
-            "; nobody read them in time, or they could not be written\n";
+  if (missing > 0) text += gap_line(missing) + '\n';
   return text + line + '\n';
 }
 
@@ -122,12 +118,13 @@ void LineWriter::Shared::Run() {
 }
 
 LineWriter::LineWriter(int fd, std::string name, std::size_t bytes_max)
-    : shared_(std::make_shared<Shared>(fd, std::move(name), bytes_max)) {}
+    : LineWriter(fd, bytes_max, [name = std::move(name)](std::uint64_t missing) {
+        return name + ": lines missing here: " + std::to_string(missing) +
+               "; nobody read them in time, or they could not be written";
+      }) {}
 
 LineWriter::LineWriter(int fd, std::size_t bytes_max, GapLine gap_line)
-    : LineWriter(fd, "", bytes_max) {
-  shared_->gap_line = gap_line;
-}
+    : shared_(std::make_shared<Shared>(fd, bytes_max, std::move(gap_line))) {}
 
 LineWriter::~LineWriter() {
   const std::lock_guard lock(shared_->mutex);

@@ -12,6 +12,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -26,7 +27,7 @@ class LineWriter {
   LineWriter(int fd, std::string name, std::size_t bytes_max = kBytesMax);
   // For lines of a fixed form. `gap_line` makes the one that says how many are missing, on the
   // writer's thread.
-  using GapLine = std::string (*)(std::uint64_t missing);
+  using GapLine = std::function<std::string(std::uint64_t missing)>;
   LineWriter(int fd, std::size_t bytes_max, GapLine gap_line);
   // What waits is lost.
   ~LineWriter();
