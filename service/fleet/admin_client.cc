@@ -9,12 +9,10 @@
 #include "quorate/admin.h"
 #include "service/client/inquiries.h"
 #include "service/fleet/backups.h"
-#include "service/fleet/ending.h"
-#include "service/fleet/founding.h"
+#include "service/fleet/claims.h"
 #include "service/fleet/mismatches.h"
 #include "service/fleet/mover.h"
 #include "service/fleet/plans.h"
-#include "service/fleet/restore.h"
 #include "service/fleet/tasks.h"
 
 namespace paxos::service {
@@ -192,34 +190,6 @@ Result<std::string> AdminClient::Keep(const std::string& group, const std::strin
     return Status(ErrorCode::kUnavailable, member + " does not answer: start it first");
   options->servers = host->address;
   return detail::AwaitGoal(*options, detail::KeepInquiry{keeper->node, net::DrawFromSystem() | 1U});
-}
-
-AdminClient::Backups AdminClient::BackUp(const std::string& path, const std::string& group) const {
-  return detail::BackUpGroups(*this, *surveyor_, path, group);
-}
-
-Result<AdminClient::Names> AdminClient::Create(const Names& groups, const Placement& placement) {
-  return detail::CreateGroups(*surveyor_, groups, placement);
-}
-
-Result<AdminClient::Names> AdminClient::Restore(const Restoration& restoration) {
-  return detail::RestoreGroups(*surveyor_, restoration);
-}
-
-Result<AdminClient::Names> AdminClient::Delete(const Names& groups, const std::string& instance) {
-  return detail::DeleteGroups(*surveyor_, groups, instance);
-}
-
-Result<AdminClient::Names> AdminClient::Abandon(const std::string& group, Loss loss) {
-  return detail::AbandonGroup(*surveyor_, group, loss);
-}
-
-Result<std::string> AdminClient::RetireHost(const std::string& host, IfUnknown if_unknown) {
-  return detail::RetireHost(*surveyor_, host, if_unknown);
-}
-
-Result<std::string> AdminClient::RetireUser(const std::string& user, IfUnknown if_unknown) {
-  return detail::RetireUser(*surveyor_, user, if_unknown);
 }
 
 Result<std::string> AdminClient::MergeFleets() {

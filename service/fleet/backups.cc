@@ -14,7 +14,8 @@
 #include "service/tools/download.h"
 #include "storage/snapshots/snapshot_file.h"
 
-namespace paxos::service::detail {
+namespace paxos::service {
+namespace detail {
 namespace {
 
 Status CheckNoneIsMissed(const Survey& survey, const Log& log) {
@@ -132,42 +133,43 @@ Status ForEachGroup(const AdminClient& admin, const Survey& survey, const std::s
   return done.ok() && only.empty() ? CheckNoneIsMissed(survey, log) : done;
 }
 
-AdminClient::Backups BackUpGroups(const AdminClient& admin, const Surveyor& surveyor,
-                                  const std::string& path, const std::string& only) {
+}  // namespace detail
+
+AdminClient::Backups AdminClient::BackUp(const std::string& path, const std::string& group) const {
   if (path.empty()) return {.status = {ErrorCode::kInvalidArgument, "the backup needs a path"}};
-  const Log& log = surveyor.log();
-  const auto survey = surveyor.TakeUntil([](const Survey& /*any*/) { return Status::Ok(); });
+  const Log& log = surveyor_->log();
+  const auto survey = surveyor_->TakeUntil([](const Survey& /*any*/) { return Status::Ok(); });
   if (!survey) return {.status = survey.error()};
   std::error_code ignored;  // Backup says why it cannot write
   const bool is_there = std::filesystem::is_directory(path, ignored);
-  const bool is_all = only.empty() && !(survey->groups.size() == 1 && survey->groups.contains(""));
-  const BackupPlace place{path, is_there || is_all};
+  const bool is_all = group.empty() && !(survey->groups.size() == 1 && survey->groups.contains(""));
+  const detail::BackupPlace place{path, is_there || is_all};
   const bool has_list = std::ranges::any_of(
       survey->hosts, [](const HostInfo& host) { return host.trouble.ok() && !host.is_lone; });
-  const Result<BackupList> list = has_list ? ReadBackupList(place) : BackupList{};
+  const Result<detail::BackupList> list = has_list ? ReadBackupList(place) : detail::BackupList{};
   if (!list) return {.status = list.error()};
   if (place.is_folder && !is_there && !survey->groups.empty()) {
-    if (Status made = MakeIfMissing(path); !made.ok()) return {.status = made};
+    if (Status made = detail::MakeIfMissing(path); !made.ok()) return {.status = made};
   }
-  AdminClient::Backups backups;
-  BackupList written{.known = survey->known};
+  Backups backups;
+  detail::BackupList written{.known = survey->known};
   std::mutex mutex;
-  const auto save = [&](const std::string& group, const ClientOptions& options) {
-    const std::string file = place.FileOf(group);
-    const bool is_listed = has_list && !group.empty();
+  const auto save = [&](const std::string& name, const ClientOptions& options) {
+    const std::string file = place.FileOf(name);
+    const bool is_listed = has_list && !name.empty();
     const Result<BackupInfo> info =
-        BackUpInto(file, options, survey->groups.at(group).instance,
-                   WhatIsIn(place, *list, *survey, group, is_listed), log);
+        detail::BackUpInto(file, options, survey->groups.at(name).instance,
+                           detail::WhatIsIn(place, *list, *survey, name, is_listed), log);
     if (!info) return info.error();
     const std::lock_guard lock(mutex);
-    backups.files[group] = {file, *info};
-    if (is_listed) written.groups[group] = survey->groups.at(group).instance;
+    backups.files[name] = {file, *info};
+    if (is_listed) written.groups[name] = survey->groups.at(name).instance;
     return Status::Ok();
   };
-  backups.status = ForEachGroup(admin, *survey, only, save, log);
+  backups.status = detail::ForEachGroup(*this, *survey, group, save, log);
   if (written.groups.empty()) return backups;
   if (Status listed = AddToBackupList(place, written); backups.status.ok()) backups.status = listed;
   return backups;
 }
 
-}  // namespace paxos::service::detail
+}  // namespace paxos::service

@@ -1,4 +1,4 @@
-// AdminClient::BackUp, and what it shares with other work on each group of a survey.
+// What AdminClient::BackUp shares with other work on each group of a survey.
 #pragma once
 
 #include <functional>
@@ -13,8 +13,5 @@ using GroupWork = std::function<Status(const std::string& group, const ClientOpt
 // not have what the register says, or if a group may have been missed.
 Status ForEachGroup(const AdminClient& admin, const Survey& survey, const std::string& only,
                     const GroupWork& work, const Log& log);
-
-AdminClient::Backups BackUpGroups(const AdminClient& admin, const Surveyor& surveyor,
-                                  const std::string& path, const std::string& only);
 
 }  // namespace paxos::service::detail

@@ -10,7 +10,8 @@
 #include "service/fleet/creation_plan.h"
 #include "service/fleet/mismatches.h"
 
-namespace paxos::service::detail {
+namespace paxos::service {
+namespace detail {
 namespace {
 
 using GroupNames = AdminClient::Names;
@@ -199,14 +200,16 @@ Result<FleetSurvey> AwaitSetAside(const Surveyor& surveyor, const GroupNames& gr
   return surveyor.TakeUntil(check, kPatiencesOfSettingAside);
 }
 
-Result<GroupNames> DeleteGroups(const Surveyor& surveyor, const GroupNames& groups,
-                                const std::string& instance) {
-  Claims claims(surveyor, Claims::Purpose::kFounding);
-  EndingPlan ending;
-  Result<FleetSurvey> survey = claims.SurveyUntil([&](const FleetSurvey& found) {
+}  // namespace detail
+
+Result<AdminClient::Names> AdminClient::Delete(const Names& groups, const std::string& instance) {
+  detail::Claims claims(*surveyor_, detail::Claims::Purpose::kFounding);
+  detail::EndingPlan ending;
+  Result<detail::FleetSurvey> survey = claims.SurveyUntil([&](const detail::FleetSurvey& found) {
     ending = {};
     for (const std::string& group : std::set(groups.begin(), groups.end())) {
-      if (Status planned = PlanDeletion(surveyor, found, group, instance, ending); !planned.ok())
+      if (Status planned = detail::PlanDeletion(*surveyor_, found, group, instance, ending);
+          !planned.ok())
         return planned;
     }
     if (!instance.empty()) return Status::Ok();
@@ -214,54 +217,56 @@ Result<GroupNames> DeleteGroups(const Surveyor& surveyor, const GroupNames& grou
     return single.ok() ? CheckIsOneFleet(found) : single;
   });
   if (!survey) return survey.error();
-  Register news = ending.news;
+  detail::Register news = ending.news;
   do {
-    if (survey = OnlyFleetOf(*std::move(survey), ending.news); !survey) return survey.error();
-    if (Status told = surveyor.Publish(*survey, news); !told.ok()) return told;
-    if (survey = AwaitSetAside(surveyor, groups); !survey) return survey.error();
-    news = EndingsOfNewIds(*survey, news);
+    if (survey = detail::OnlyFleetOf(*std::move(survey), ending.news); !survey)
+      return survey.error();
+    if (Status told = surveyor_->Publish(*survey, news); !told.ok()) return told;
+    if (survey = AwaitSetAside(*surveyor_, groups); !survey) return survey.error();
+    news = detail::EndingsOfNewIds(*survey, news);
   } while (!survey->known.Includes(news));
   for (const HostInfo& host : survey->hosts) {
     if (!host.trouble.ok() && !ending.groups.empty())
-      surveyor.Say(Severity::kWarning,
-                   SilenceOf(host).message() + ". The other hosts tell it when it is back");
+      surveyor_->Say(Severity::kWarning, detail::SilenceOf(host).message() +
+                                             ". The other hosts tell it when it is back");
   }
   return ending.groups;
 }
 
-Result<GroupNames> AbandonGroup(const Surveyor& surveyor, const std::string& group,
-                                AdminClient::Loss loss) {
-  Claims claims(surveyor, Claims::Purpose::kFounding);
-  const Result<FleetSurvey> survey = claims.SurveyUntil(
-      [&](const FleetSurvey& found) { return CheckIsBeyondHope(surveyor, found, group, loss); });
+Result<AdminClient::Names> AdminClient::Abandon(const std::string& group, Loss loss) {
+  detail::Claims claims(*surveyor_, detail::Claims::Purpose::kFounding);
+  const Result<detail::FleetSurvey> survey =
+      claims.SurveyUntil([&](const detail::FleetSurvey& found) {
+        return detail::CheckIsBeyondHope(*surveyor_, found, group, loss);
+      });
   if (!survey) return survey.error();
-  EndingPlan ending;
-  EndAllOf(*survey, group, Fate::kAbandoned, ending);
+  detail::EndingPlan ending;
+  detail::EndAllOf(*survey, group, detail::Fate::kAbandoned, ending);
   for (const HostInfo& host : survey->hosts) {
     const ReplicaInfo* const replica = host.ReplicaOf(group);
     if (replica == nullptr || !paxos::detail::IsAtWork(replica->verdict)) continue;
     return Status(ErrorCode::kUnavailable, group + " still serves on host " + host.self.name);
   }
-  if (Status told = surveyor.Publish(*survey, ending.news); !told.ok()) return told;
+  if (Status told = surveyor_->Publish(*survey, ending.news); !told.ok()) return told;
   for (const HostInfo& host : survey->hosts) {
     const ReplicaInfo* const replica = host.ReplicaOf(group);
     if (replica == nullptr) continue;
-    const auto done = surveyor.LinkTo(host)->Ask({group, SetReplicaAside{replica->node}});
+    const auto done = surveyor_->LinkTo(host)->Ask({group, detail::SetReplicaAside{replica->node}});
     if (!done) return done.error().Annotate("host " + host.self.name);
   }
   return ending.groups;
 }
 
-Result<std::string> RetireHost(const Surveyor& surveyor, const std::string& host,
-                               AdminClient::IfUnknown if_unknown) {
-  if (Status named = CheckIsCertifiable(host); !named.ok()) return named;
-  const Result<FleetSurvey> survey = surveyor.TakeUntil([&](const FleetSurvey& found) -> Status {
+Result<std::string> AdminClient::RetireHost(const std::string& host, IfUnknown if_unknown) {
+  if (Status named = detail::CheckIsCertifiable(host); !named.ok()) return named;
+  const Result<detail::FleetSurvey> survey = surveyor_->TakeUntil([&](const detail::FleetSurvey&
+                                                                          found) -> Status {
     for (const auto& [name, group] : found.groups) {
-      if (MemberNamed(group.members, host) != nullptr)
+      if (detail::MemberNamed(group.members, host) != nullptr)
         return {ErrorCode::kConflict, host + " is a member of " + name + ": drain it first"};
     }
     for (const auto& [name, mismatch] : found.mismatches) {
-      for (const LivingInstance& each : LivingInstancesOf(found, name)) {
+      for (const detail::LivingInstance& each : LivingInstancesOf(found, name)) {
         if (each.record.homes.contains(host) && !found.known.retired_hosts().contains(host))
           return {ErrorCode::kConflict,
                   host + " may have the only copy of a group: " + mismatch.status.message()};
@@ -278,39 +283,41 @@ Result<std::string> RetireHost(const Surveyor& surveyor, const std::string& host
     return Status::Ok();
   });
   if (!survey) return survey.error();
-  if (Status may = CheckMayRetire(*survey); !may.ok()) return may;
-  if (if_unknown == AdminClient::IfUnknown::kRefuse && !CheckKnown(*survey, host).ok()) {
-    if (Status seen = CheckIsSeen(surveyor, *survey, {.name = host, .is_host = true}); !seen.ok())
+  if (Status may = detail::CheckMayRetire(*survey); !may.ok()) return may;
+  if (if_unknown == IfUnknown::kRefuse && !CheckKnown(*survey, host).ok()) {
+    if (Status seen = detail::CheckIsSeen(*surveyor_, *survey, {.name = host, .is_host = true});
+        !seen.ok())
       return seen;
   }
-  Register news;
+  detail::Register news;
   news.RetireHost(host);
-  if (Status told = TellAllOfRetirement(surveyor, *survey, news, host); !told.ok()) return told;
+  if (Status told = detail::TellAllOfRetirement(*surveyor_, *survey, news, host); !told.ok())
+    return told;
   return "host " + host + " is retired, and its name cannot be used again";
 }
 
-Result<std::string> RetireUser(const Surveyor& surveyor, const std::string& user,
-                               AdminClient::IfUnknown if_unknown) {
-  if (Status named = CheckIsCertifiable(user); !named.ok()) return named;
+Result<std::string> AdminClient::RetireUser(const std::string& user, IfUnknown if_unknown) {
+  if (Status named = detail::CheckIsCertifiable(user); !named.ok()) return named;
   if (user == kAdminUser)
     return Status(ErrorCode::kConflict,
                   "nobody else could administer the hosts: replace the authority instead");
-  if (!surveyor.has_tls())
+  if (!surveyor_->has_tls())
     return Status(ErrorCode::kConflict, "without TLS the hosts know no users");
-  const Result<FleetSurvey> survey = surveyor.TakeUntil(CheckMayRetire);
+  const Result<detail::FleetSurvey> survey = surveyor_->TakeUntil(detail::CheckMayRetire);
   if (!survey) return survey.error();
   if (std::ranges::all_of(survey->hosts, &HostInfo::is_lone))
     return Status(ErrorCode::kForeign,
                   "a standalone server keeps no register. Add the name to the file retired-users "
                   "in the authority's folder, and copy that file into each server's tls folder");
-  if (if_unknown == AdminClient::IfUnknown::kRefuse &&
-      !survey->known.retired_users().contains(user)) {
-    if (Status seen = CheckIsSeen(surveyor, *survey, {.name = user}); !seen.ok()) return seen;
+  if (if_unknown == IfUnknown::kRefuse && !survey->known.retired_users().contains(user)) {
+    if (Status seen = detail::CheckIsSeen(*surveyor_, *survey, {.name = user}); !seen.ok())
+      return seen;
   }
-  Register news;
+  detail::Register news;
   news.RetireUser(user);
-  if (Status told = TellAllOfRetirement(surveyor, *survey, news, ""); !told.ok()) return told;
+  if (Status told = detail::TellAllOfRetirement(*surveyor_, *survey, news, ""); !told.ok())
+    return told;
   return "user " + user + " is retired, and its name cannot be used again";
 }
 
-}  // namespace paxos::service::detail
+}  // namespace paxos::service

@@ -4,7 +4,8 @@
 #include "service/fleet/mismatches.h"
 #include "service/fleet/tasks.h"
 
-namespace paxos::service::detail {
+namespace paxos::service {
+namespace detail {
 namespace {
 
 bool HasItsInstanceId(const ReplicaInfo& replica) {
@@ -28,32 +29,6 @@ Status CheckAllServe(const FleetSurvey& survey, const std::vector<NewGroup>& gro
 }
 
 }  // namespace
-
-Result<AdminClient::Names> CreateGroups(const Surveyor& surveyor, const AdminClient::Names& groups,
-                                        const Placement& placement) {
-  Result<std::vector<NewGroup>> plan = std::vector<NewGroup>{};
-  Claims claims(surveyor, Claims::Purpose::kFounding);
-  const Result<FleetSurvey> survey = claims.SurveyUntil([&](const FleetSurvey& found) {
-    for (const std::string& group : groups)
-      if (Status named = surveyor.CheckIsNamed(group); !named.ok()) return named;
-    plan = PlanCreation(found, groups, placement);
-    return plan ? CheckIsOneFleet(found, groups) : plan.error();
-  });
-  if (!survey) return survey.error();
-  surveyor.Share(*survey);
-  if (plan->empty()) return AdminClient::Names{};
-  AdminClient::Names created;
-  std::vector<GroupTask> tasks;
-  for (const NewGroup& group : *plan)
-    tasks.push_back({created.emplace_back(group.name),
-                     [&] { return FoundOnHosts(surveyor, *survey, claims, group); }, "a founder"});
-  if (Status made = RunTasks(tasks, surveyor.log()); !made.ok()) return made;
-  // Until the first groups are shared, the next command could take their hosts for several fleets.
-  if (!survey->known.groups().empty()) claims.Release();
-  const Result<FleetSurvey> after = AwaitFounding(surveyor, *plan);
-  if (!after) return after.error();
-  return created;
-}
 
 // After silence nothing is undone: the next run of the command goes on with the same founders.
 Status FoundOnHosts(const Surveyor& surveyor, const FleetSurvey& survey, const Claims& claims,
@@ -92,4 +67,33 @@ Result<FleetSurvey> AwaitFounding(const Surveyor& surveyor, const std::vector<Ne
   return after;
 }
 
-}  // namespace paxos::service::detail
+}  // namespace detail
+
+Result<AdminClient::Names> AdminClient::Create(const Names& groups, const Placement& placement) {
+  Result<std::vector<detail::NewGroup>> plan = std::vector<detail::NewGroup>{};
+  detail::Claims claims(*surveyor_, detail::Claims::Purpose::kFounding);
+  const Result<detail::FleetSurvey> survey =
+      claims.SurveyUntil([&](const detail::FleetSurvey& found) {
+        for (const std::string& group : groups)
+          if (Status named = surveyor_->CheckIsNamed(group); !named.ok()) return named;
+        plan = PlanCreation(found, groups, placement);
+        return plan ? CheckIsOneFleet(found, groups) : plan.error();
+      });
+  if (!survey) return survey.error();
+  surveyor_->Share(*survey);
+  if (plan->empty()) return Names{};
+  Names created;
+  std::vector<detail::GroupTask> tasks;
+  for (const detail::NewGroup& group : *plan)
+    tasks.push_back({created.emplace_back(group.name),
+                     [&] { return FoundOnHosts(*surveyor_, *survey, claims, group); },
+                     "a founder"});
+  if (Status made = RunTasks(tasks, surveyor_->log()); !made.ok()) return made;
+  // Until the first groups are shared, the next command could take their hosts for several fleets.
+  if (!survey->known.groups().empty()) claims.Release();
+  const Result<detail::FleetSurvey> after = AwaitFounding(*surveyor_, *plan);
+  if (!after) return after.error();
+  return created;
+}
+
+}  // namespace paxos::service

@@ -8,9 +8,6 @@
 
 namespace paxos::service::detail {
 
-Result<AdminClient::Names> CreateGroups(const Surveyor& surveyor, const AdminClient::Names& groups,
-                                        const Placement& placement);
-
 // Orders each founder to make its directory. If one refuses, the others undo theirs.
 Status FoundOnHosts(const Surveyor& surveyor, const FleetSurvey& survey, const Claims& claims,
                     const NewGroup& group);

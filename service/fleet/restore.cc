@@ -1,11 +1,17 @@
-#include "service/fleet/restore.h"
-
+// AdminClient::Restore. docs/internals/fleet.md says why each step can be interrupted.
+//
+//   1. claim the hosts, and plan          nothing has changed
+//   2. choose each group's state          hosts salvage the replicas that are left
+//   3. send the states to the founders    each shows that its program can load them
+//   4. end the old instances              what is left of them is set aside
+//   5. found the new ones, and wait       they enter the register
 #include <algorithm>
 #include <filesystem>
 #include <mutex>
 #include <ranges>
 #include <set>
 
+#include "quorate/admin.h"
 #include "service/files/host_directory.h"
 #include "service/fleet/backup_list.h"
 #include "service/fleet/ending.h"
@@ -16,7 +22,8 @@
 #include "service/fleet/tasks.h"
 #include "storage/files/file_system.h"
 
-namespace paxos::service::detail {
+namespace paxos::service {
+namespace detail {
 namespace {
 
 // A file stays when its group is deleted, and then counts only if it is asked for.
@@ -265,8 +272,10 @@ class Restorer {
 
 }  // namespace
 
-Result<AdminClient::Names> RestoreGroups(const Surveyor& surveyor, const Restoration& wish) {
-  return Restorer(surveyor, wish).Run();
+}  // namespace detail
+
+Result<AdminClient::Names> AdminClient::Restore(const Restoration& restoration) {
+  return detail::Restorer(*surveyor_, restoration).Run();
 }
 
-}  // namespace paxos::service::detail
+}  // namespace paxos::service
