@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <mutex>
+#include <ranges>
 #include <set>
 #include <thread>
 #include <tuple>
@@ -48,21 +49,19 @@ Result<PlannedRound> PlanRound(const Surveyor& surveyor, const Planner& planner)
 
 // Adds the moves that have succeeded to `done`.
 Status RunRound(const Surveyor& surveyor, const PlannedRound& round, AdminClient::Moves& done) {
-  std::mutex mutex;
-  const auto run = [&](const ReplicaMove& move) {
-    Status moved = detail::Mover(surveyor, round.survey, move).Run();
-    const std::lock_guard lock(mutex);
-    if (moved.ok() && !move.to.empty() && std::ranges::count(done, move) == 0) done.push_back(move);
-    return moved;
-  };
   std::vector<GroupTask> tasks;
   for (const ReplicaMove& move : round.moves) {
     const auto group = round.survey.groups.find(move.group);
     const bool is_led = group != round.survey.groups.end() && !group->second.leader.empty();
-    tasks.push_back({TitleOfMove(move), std::bind_front(run, move),
+    tasks.push_back({TitleOfMove(move),
+                     [&] { return detail::Mover(surveyor, round.survey, move).Run(); },
                      is_led ? move.to : detail::kLeaderlessRisk});
   }
-  return RunTasks(tasks, surveyor.log());
+  Status outcome = RunTasks(tasks, surveyor.log());
+  for (const auto& [move, task] : std::views::zip(round.moves, tasks))
+    if (task.has_succeeded && !move.to.empty() && !std::ranges::contains(done, move))
+      done.push_back(move);
+  return outcome;
 }
 
 // The goal is reached only when a new survey leaves nothing to do. A step may be refused because

@@ -7,9 +7,9 @@
 //   5. found the new ones, and wait       they enter the register
 #include <algorithm>
 #include <filesystem>
-#include <mutex>
 #include <ranges>
 #include <set>
+#include <utility>
 
 #include "quorate/admin.h"
 #include "service/files/host_directory.h"
@@ -170,19 +170,12 @@ class Restorer {
 
   // Those for which it fails are left out of the later steps.
   void ForEachNewGroup(const std::string& verb, const std::function<Status(NewGroup&)>& work) {
-    std::mutex mutex;
-    std::set<std::string> done;
-    const auto run = [&](NewGroup& group) {
-      Status status = work(group);
-      const std::lock_guard lock(mutex);
-      if (status.ok()) done.insert(group.name);
-      return status;
-    };
     std::vector<GroupTask> tasks;
     for (NewGroup& group : plan_.groups)
-      tasks.push_back({verb + group.name, std::bind_front(run, std::ref(group)), "a founder"});
+      tasks.push_back({verb + group.name, [&] { return work(group); }, "a founder"});
     NoteFailure(RunTasks(tasks, surveyor_.log()));
-    std::erase_if(plan_.groups, [&](const NewGroup& group) { return !done.contains(group.name); });
+    for (auto&& [group, task] : std::views::zip(std::exchange(plan_.groups, {}), tasks))
+      if (task.has_succeeded) plan_.groups.push_back(std::move(group));
   }
 
   Status ChooseOrigin(RestoreSource& source, NewGroup& group) const {

@@ -8,7 +8,7 @@
 
 namespace paxos::service::detail {
 
-Status RunTasks(const std::vector<GroupTask>& tasks, const Log& log) {
+Status RunTasks(std::vector<GroupTask>& tasks, const Log& log) {
   // Each may have a server write or send its whole state.
   constexpr std::size_t kTasksAtOnce = 4;
   constexpr std::size_t kTimeOutsInARowMax = 8;
@@ -27,6 +27,7 @@ Status RunTasks(const std::vector<GroupTask>& tasks, const Log& log) {
     if (outcome.ok()) {
       time_outs = 0;
       ++done;
+      tasks[i].has_succeeded = true;
     } else {
       if (net::Now() - began > std::chrono::seconds{1}) ++time_outs;
       if (failure.ok()) failure = outcome;

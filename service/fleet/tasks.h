@@ -18,11 +18,12 @@ struct GroupTask {
   // Tasks that would fail for the same cause, such as one host, have the same text here. May be
   // empty.
   std::string risk{};
+  bool has_succeeded = false;  // RunTasks sets it
 };
 
 // Logs the end of each task, one line at a time. Returns the first failure, with a count if there
 // are more. A failure may take long to show, so after many in a row it begins no further task with
 // that risk.
-Status RunTasks(const std::vector<GroupTask>& tasks, const Log& log);
+Status RunTasks(std::vector<GroupTask>& tasks, const Log& log);
 
 }  // namespace paxos::service::detail
