@@ -5,19 +5,6 @@
 #include "cli/text.h"
 
 namespace paxos::cli {
-namespace {
-
-std::vector<std::string> SplitAtCommas(std::string_view names) {
-  std::vector<std::string> all;
-  while (!names.empty()) {
-    const std::size_t comma = std::min(names.find(','), names.size());
-    all.emplace_back(names.substr(0, comma));
-    names.remove_prefix(std::min(comma + 1, names.size()));
-  }
-  return all;
-}
-
-}  // namespace
 
 Reader CountInto(std::uint32_t& count, std::uint32_t max) {
   return [&count, max](const std::string& word) {
@@ -31,13 +18,13 @@ Reader CountInto(std::uint32_t& count, std::uint32_t max) {
 Reader ChoiceInto(std::string& choice, std::vector<std::string> choices) {
   return [&choice, choices = std::move(choices)](const std::string& word) {
     choice = word;
-    if (std::find(choices.begin(), choices.end(), word) != choices.end()) return Status::Ok();
+    if (std::ranges::contains(choices, word)) return Status::Ok();
     return BadWord('"' + word + "\" is none of " + Joined(choices, ", "));
   };
 }
 
 void Options::Add(std::string_view names, std::string help, Reader reader) {
-  options_.push_back({.names = SplitAtCommas(names),
+  options_.push_back({.names = SplitAt(',', names),
                       .help = std::move(help),
                       .takes_value = true,
                       .reader = std::move(reader)});
@@ -49,7 +36,7 @@ void Options::AddRequired(std::string_view names, std::string help, Reader reade
 }
 
 void Options::AddFlag(std::string_view names, std::string help, std::function<void()> set) {
-  options_.push_back({.names = SplitAtCommas(names),
+  options_.push_back({.names = SplitAt(',', names),
                       .help = std::move(help),
                       .reader = [set = std::move(set)](const std::string&) {
                         set();
@@ -69,7 +56,7 @@ void Options::AddIdentifier(std::string_view name, const char* variable, std::st
 
 void Options::Refuse(std::string_view names, std::string why) {
   options_.push_back(
-      {.names = SplitAtCommas(names),
+      {.names = SplitAt(',', names),
        .reader = [why = std::move(why)](const std::string&) { return BadWord(why); }});
 }
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <sstream>
 #include <string_view>
 #include <utility>
 
@@ -67,9 +66,7 @@ HelpRows OperandsOf(const Syntax& command) {
 
 // "save" and "show" for the usage "save|show FILE".
 std::vector<std::string> ChoicesIn(const std::string& usage) {
-  std::istringstream first(usage.substr(0, usage.find(' ')));
-  std::vector<std::string> choices;
-  for (std::string choice; std::getline(first, choice, '|');) choices.push_back(choice);
+  std::vector<std::string> choices = SplitAt('|', usage.substr(0, usage.find(' ')));
   if (choices.size() == 1) choices.clear();
   return choices;
 }

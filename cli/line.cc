@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <sstream>
 #include <utility>
 
 #include "cli/text.h"
@@ -233,9 +232,9 @@ Status Line::ReadOptions() const {
   for (const Option& option : command_->options().all()) {
     if (option.is_required && !Has(option.names.front()))
       note(BadWord(option.names.front() + " is missing; say " + command_->Usage()));
-    bool is_waived = false;
-    std::istringstream waivers(option.unless == nullptr ? "" : option.unless);
-    for (std::string each; std::getline(waivers, each, ',');) is_waived |= Has(each);
+    const bool is_waived =
+        option.unless != nullptr &&
+        std::ranges::any_of(SplitAt(',', option.unless), std::bind_front(&Line::Has, this));
     if (option.variable != nullptr && !is_waived && !Has(option.names.front()))
       note(ReadFromEnvironment(option));
   }

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <cstdio>
+#include <ranges>
 
 #include "net/wire/encodings.h"
 
@@ -38,6 +39,10 @@ std::string Joined(const std::vector<std::string>& words, std::string_view betwe
   std::string all;
   for (const std::string& word : words) all += (all.empty() ? "" : std::string(between)) + word;
   return all;
+}
+
+std::vector<std::string> SplitAt(char separator, std::string_view text) {
+  return std::ranges::to<std::vector<std::string>>(std::views::split(text, separator));
 }
 
 std::string AsUtf8(std::string_view text) {

@@ -19,6 +19,8 @@ std::string ShellQuotedForTerminal(std::string_view text);
 
 // "a, b, c", if `between` is ", ".
 std::string Joined(const std::vector<std::string>& words, std::string_view between);
+// The parts between the separators. An empty text has none.
+std::vector<std::string> SplitAt(char separator, std::string_view text);
 
 // Each byte that is no part of UTF-8 as U+FFFD and its two hexadecimal digits.
 std::string AsUtf8(std::string_view text);
