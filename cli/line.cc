@@ -120,8 +120,7 @@ void Line::ListNames() {
 const Line::Name* Line::FindName(int code) const {
   if (code >= kFirstCode) return &names_[static_cast<std::size_t>(code - kFirstCode)];
   const std::string letter = {'-', static_cast<char>(code)};
-  const auto found = std::find_if(names_.begin(), names_.end(),
-                                  [&](const Name& name) { return name.text == letter; });
+  const auto found = std::ranges::find(names_, letter, &Name::text);
   return found == names_.end() ? nullptr : &*found;
 }
 
@@ -143,7 +142,7 @@ Status Line::OnOperand(const std::string& word, const Words& rest) {
   if (command_ == nullptr) return OnCommandName(word);
   if (command_->program() != nullptr && OperandsMissing() == 0) {
     Words program = {word};
-    program.insert(program.end(), rest.begin(), rest.end());
+    program.append_range(rest);
     return ProgramWithoutDashes(std::move(program));
   }
   operands_.push_back(word);
@@ -177,9 +176,8 @@ void Line::OnWordsAfterDashes(Words words) {
 // ---- what is wrong with them ----------------------------------------------------------------
 
 std::size_t Line::OperandsMissing() const {
-  const auto& all = command_->operands();
-  const auto required = static_cast<std::size_t>(
-      std::count_if(all.begin(), all.end(), [](const Operand& each) { return each.is_required; }));
+  const auto required =
+      static_cast<std::size_t>(std::ranges::count_if(command_->operands(), &Operand::is_required));
   return required - std::min(required, operands_.size());
 }
 
@@ -198,8 +196,7 @@ Status Line::UnknownOption(const std::string& word) const {
 
 // As flock(1) has it. Here it would be anybody's guess where a name with spaces ends.
 Status Line::ProgramWithoutDashes(Words program) const {
-  const auto dashes = std::find(program.begin(), program.end(), "--");
-  if (dashes != program.end())
+  if (std::ranges::contains(program, "--"))
     return BadWord("what is " + ShellWord(program.front()) + " before -- ? Say " +
                    command_->Usage());
   std::string options;
@@ -213,9 +210,8 @@ Status Line::ProgramWithoutDashes(Words program) const {
 // ---- what they say --------------------------------------------------------------------------
 
 bool Line::Has(std::string_view option) const {
-  return std::any_of(found_.begin(), found_.end(), [&](const Found& found) {
-    const auto& names = found.name.option->names;
-    return std::find(names.begin(), names.end(), option) != names.end();
+  return std::ranges::any_of(found_, [&](const Found& found) {
+    return std::ranges::contains(found.name.option->names, option);
   });
 }
 

@@ -1,5 +1,7 @@
 #include "service/fleet/founding.h"
 
+#include <ranges>
+
 #include "service/common/names.h"
 #include "service/fleet/mismatches.h"
 #include "service/fleet/tasks.h"
@@ -33,9 +35,8 @@ Status CheckAllServe(const FleetSurvey& survey, const std::vector<NewGroup>& gro
 // After silence nothing is undone: the next run of the command goes on with the same founders.
 Status FoundOnHosts(const Surveyor& surveyor, const FleetSurvey& survey, const Claims& claims,
                     const NewGroup& group) {
-  std::vector<std::string> servers;
-  servers.reserve(group.founders.size());
-  for (const MemberInfo& founder : group.founders) servers.push_back(ServerTextOf(founder));
+  const auto servers =
+      std::ranges::to<std::vector>(group.founders | std::views::transform(ServerTextOf));
   for (const MemberInfo& founder : group.founders) {
     const HostInfo& host = *survey.FindHost(founder.name);
     const HostRequest order{group.name, FoundInstance{claims.token(), servers, group.origin}};

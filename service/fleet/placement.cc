@@ -1,6 +1,7 @@
 #include "service/fleet/placement.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "service/fleet/plans.h"
@@ -73,8 +74,7 @@ Result<Loads> LoadsOf(const FleetSurvey& survey, AdminClient::Names hosts) {
 }
 
 AdminClient::Names LightestFirst(const Loads& loads) {
-  AdminClient::Names hosts;
-  for (const auto& [host, load] : loads) hosts.push_back(host);
+  auto hosts = std::ranges::to<AdminClient::Names>(std::views::keys(loads));
   std::ranges::stable_sort(hosts, {}, [&](const std::string& host) { return loads.at(host); });
   return hosts;
 }

@@ -1,6 +1,7 @@
 #include "service/fleet/restore_plan.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "service/fleet/ending.h"
@@ -89,10 +90,8 @@ std::vector<LivingInstance> ReplacedInstancesOf(const FleetSurvey& survey,
 std::vector<std::string> HomesOf(const FleetSurvey& survey, const std::string& name) {
   std::vector<LivingInstance> lost = LivingInstancesOf(survey, name);
   if (lost.empty()) lost = ReplacedInstancesOf(survey, name);
-  std::vector<std::string> homes;
-  if (lost.empty()) return homes;
-  for (const auto& [host, home] : lost.front().record.homes) homes.push_back(host);
-  return homes;
+  if (lost.empty()) return {};
+  return std::ranges::to<std::vector>(std::views::keys(lost.front().record.homes));
 }
 
 // Until it runs, a replica does not tell who its members are.

@@ -53,10 +53,9 @@ class Collector {
     info_.end = taken.facts.end;
     info_.chosen = taken.facts.chosen;
     info_.source = taken.name;
-    info_.passed_over.insert(info_.passed_over.end(), choice->reasons.begin(),
-                             choice->reasons.end());
+    info_.passed_over.append_range(choice->reasons);
     info_.warnings = std::move(taken.facts.warnings);
-    info_.warnings.insert(info_.warnings.end(), choice->warnings.begin(), choice->warnings.end());
+    info_.warnings.append_range(choice->warnings);
     return Status::Ok();
   }
 
