@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "net/peers/reach.h"
+#include "net/service/survey.h"
 #include "quorate/admin.h"
 #include "service/client/inquiries.h"
 #include "service/common/names.h"
@@ -21,10 +22,8 @@ Result<NodeId> IdOfJoiner(const detail::LaunchOptions& options, const MembersSta
   if (!tls) return tls.error();
   if (options.hosted && (*tls)->is_of_host()) return DrawNodeId();
   const NodeId node = (*tls)->identity().value_or(net::Certified{}).node;
-  const bool is_used = std::ranges::count(members.founders, node) > 0 ||
-                       std::ranges::any_of(members.members, [&](const MemberStatus& each) {
-                         return each.member.node == node;
-                       });
+  const bool is_used = std::ranges::contains(members.founders, node) ||
+                       detail::MemberWithId(members, node) != nullptr;
   if (node != NodeId{} && !is_used) return node;
   return Status(ErrorCode::kInvalidArgument,
                 "a server that joins needs a certificate that no server has used, and " +
@@ -93,8 +92,7 @@ Result<Setup> SetupOfJoiner(const detail::LaunchOptions& options, const Joining&
 bool IsSetupFor(const Setup& setup, const Joining& joining, const MemberInfo& self) {
   const auto replaced = std::ranges::find(setup.others, setup.self.replaces, &MemberInfo::node);
   return setup.has_joined() && setup.self.name == self.name &&
-         setup.self.peer_address == self.peer_address &&
-         setup.self.client_address == self.client_address &&
+         detail::HaveSameAddresses(setup.self, self) &&
          joining.is_read_replica == (setup.self.role == MemberRole::kReadReplica) &&
          joining.replaces == (replaced == setup.others.end() ? "" : replaced->name);
 }

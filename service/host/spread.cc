@@ -4,6 +4,7 @@
 #include <set>
 #include <vector>
 
+#include "net/service/survey.h"
 #include "paxos/base/random.h"
 #include "paxos/codec/crc32c.h"
 
@@ -19,9 +20,7 @@ using HostSet = std::set<std::string>;
 using Surplus = std::map<std::string, long>;
 
 const MemberInfo* LeaderOf(const MembersStatus& group) {
-  for (const MemberStatus& each : group.members)
-    if (each.member.node == group.leader) return &each.member;
-  return nullptr;
+  return group.leader ? MemberWithId(group, *group.leader) : nullptr;
 }
 
 // Empty: the group is left alone. A voter that is not connected does not count this group.
