@@ -62,7 +62,9 @@ class Doorbell : public std::enable_shared_from_this<Doorbell> {
 std::function<void()> WakerOf(boost::asio::io_context& io) {
   auto bell = std::make_shared<Doorbell>(io);
   bell->Listen();
-  return [bell] { bell->Ring(); };
+  return [bell, executor = io.get_executor()] {
+    if (!executor.running_in_this_thread()) bell->Ring();
+  };
 }
 
 }  // namespace

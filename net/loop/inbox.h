@@ -21,7 +21,8 @@ namespace paxos::net {
 
 class Inbox {
  public:
-  // For a loop that sleeps in `io`. Throws if the process is out of file descriptors.
+  // For a loop that sleeps in `io.run_one()`. That returns after any handler, so a handler's post
+  // needs no system call. Throws if the process is out of file descriptors.
   explicit Inbox(boost::asio::io_context& io);
   // For a loop that is woken in another way. `wake` is called from any thread, once for each sleep.
   explicit Inbox(std::function<void()> wake);

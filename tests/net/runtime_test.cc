@@ -244,6 +244,16 @@ TEST(RuntimeTest, ASleepingLoopHearsOfTheFirstAsioObject) {
   poster.join();
 }
 
+TEST(InboxTest, APostFromAHandlerOfTheLoopNeedsNoWakeUp) {
+  boost::asio::io_context io;
+  Inbox inbox(io);
+  boost::asio::post(io, [&] { inbox.Post([] {}); });
+  inbox.GoToSleep();
+  io.run_one();
+  EXPECT_FALSE(inbox.IsEmpty());
+  EXPECT_EQ(io.poll(), 0);
+}
+
 TEST(InboxTest, WakesALoopOfAsio) {
   boost::asio::io_context io;
   Inbox inbox(io);
