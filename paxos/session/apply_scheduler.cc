@@ -162,7 +162,6 @@ void ApplyScheduler::OnThreadAway(Instant now) {
   PAXOS_CHECK("WORKER", !is_busy_);
   now_ = now;
   if (!last_slice_) MeasureLastSlice();
-  living_.FollowSessions(calls_.sessions());
   GiveUpMachine();
   is_away_ = true;
 }

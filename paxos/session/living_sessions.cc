@@ -4,10 +4,6 @@ namespace paxos::detail {
 
 void LivingSessions::Follow(const SessionTable& table) {
   may_revoke_ = table.inner_.MayRevoke();
-  FollowSessions(table);
-}
-
-void LivingSessions::FollowSessions(const SessionTable& table) {
   until_.clear();
   last_tick_ = {};
   if (!table.changed_) {

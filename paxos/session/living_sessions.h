@@ -18,8 +18,6 @@ class LivingSessions {
  public:
   // Before each slice. It costs only as much as has changed since the last call.
   void Follow(const SessionTable& table);
-  // The same, without a call of the table's state machine.
-  void FollowSessions(const SessionTable& table);
   // For each command that the table has not applied yet, in order. For a Renew, it returns the
   // sessions that will surely be renewed.
   std::vector<SessionId> Foresee(LogTime log_time, std::string_view command);
