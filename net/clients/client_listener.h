@@ -68,10 +68,10 @@ class ClientListener final : private ListenerEvents {
   // Who merely connects and goes, as health checks do, is not told.
   using OnCutOff = std::function<void(const std::string& remote, const Status& why)>;
 
-  // `backups` must outlive it; null: there are none.
+  // `backups` must last until its destruction begins; null: there are none.
   ClientListener(MakeClient make_client, OnCutOff on_cut_off, paxos::detail::Backups* backups);
 
-  // Before Open: the port tells who leads, and relays there. `server` must outlive it.
+  // Before Open: the port tells who leads, and relays there. `server` lasts as `backups` does.
   void LeadToLeaderOf(const SessionServer& server) { server_ = &server; }
   // `shared_port` is as in ListenerParts.
   Status Open(Runtime& runtime, const ListenerOptions& options, Greeting greeting,

@@ -26,7 +26,8 @@ bool IsHostOfAMember(const SessionServer& server, const std::string& host);
 
 class Relays {
  public:
-  // All but `options` and `self` must outlive it. Those are the listener's own.
+  // `runtime` and `listener` must outlive it, and `server` its calls. `options` and `self` are the
+  // listener's own.
   Relays(Runtime& runtime, const SessionServer& server, Listener& listener,
          const ListenerOptions& options, const Hello& self);
 

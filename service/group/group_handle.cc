@@ -105,15 +105,20 @@ void GroupHandle::Publish(ServerMetrics metrics) {
 }
 
 void GroupHandle::End(Ending ending, const Status& why) {
+  ending == Ending::kRemoved ? EndFor(Cause::kRemoval, why) : EndFor(Cause::kFailure, why);
+}
+
+// The log may throw at the very line that announces another end, and must not hide that one.
+void GroupHandle::EndFor(Cause cause, const Status& why) {
   MutexLock lock(mutex_);
   if (loop_ != nullptr) loop_->Stop();
-  if (!why_.ok()) return;
-  is_removed_ = ending == Ending::kRemoved;
-  why_ = is_removed_ ? why : AsFailure(why);
+  if (cause_ > Cause::kCallback || cause_ == cause) return;
+  cause_ = cause;
+  why_ = cause == Cause::kRemoval ? why : AsFailure(why);
   const Log log = log_;
   lock.unlock();
   if (!log) return;
-  log(ending == Ending::kRemoved ? Severity::kInfo : Severity::kError,
+  log(cause == Cause::kRemoval ? Severity::kInfo : Severity::kError,
       "the service ends: " + why.message());
 }
 
@@ -134,8 +139,8 @@ void GroupHandle::Conclude(const OnOutcome& on_end) {
   const Status why = why_;
   NodeStatus& status = metrics_.facts.status;
   status.leader.reset();
-  paxos::detail::SetVerdict(
-      status, is_removed_ ? paxos::detail::VerdictOfRemoval() : paxos::detail::VerdictOfEnd(why));
+  paxos::detail::SetVerdict(status, cause_ == Cause::kRemoval ? paxos::detail::VerdictOfRemoval()
+                                                              : paxos::detail::VerdictOfEnd(why));
   status.role = NodeRole::kFailed;
   status.failure = why.ok() ? status.verdict.reason : why.message();
   lock.unlock();

@@ -1,6 +1,6 @@
 // A group as other threads see it: its last published status, how it has ended, and the two things
 // that they can ask of it. The handle exists before its group starts and after that is gone, so a
-// Service and its Host use the same one. Any thread may call it.
+// Service and its Host use the same one. It serves one start. Any thread may call it.
 #pragma once
 
 #include <condition_variable>
@@ -67,12 +67,15 @@ class GroupHandle {
       try {
         callback(arguments...);
       } catch (...) {
-        End(Ending::kFailed, StatusOfException());
+        EndFor(Cause::kCallback, StatusOfException());
       }
     };
   }
 
  private:
+  enum class Cause : std::uint8_t { kNone, kCallback, kFailure, kRemoval };
+
+  void EndFor(Cause cause, const Status& why);
   void PostStop() PAXOS_REQUIRES(mutex_);
   void AddComplaint(NodeStatus& status) const PAXOS_REQUIRES(mutex_);
 
@@ -87,7 +90,7 @@ class GroupHandle {
   Log log_ PAXOS_GUARDED_BY(mutex_);
   ServerMetrics metrics_ PAXOS_GUARDED_BY(mutex_);
   bool must_stop_ PAXOS_GUARDED_BY(mutex_) = false;
-  bool is_removed_ PAXOS_GUARDED_BY(mutex_) = false;
+  Cause cause_ PAXOS_GUARDED_BY(mutex_) = Cause::kNone;
   Status why_ PAXOS_GUARDED_BY(mutex_);
   std::optional<Status> outcome_ PAXOS_GUARDED_BY(mutex_);
 };

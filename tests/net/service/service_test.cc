@@ -44,6 +44,18 @@ TEST_F(ServiceTest, X1_CallsOfManyThreadsTakeEffectOnceWhileServersComeAndGo) {
   for (const std::string& reply : replies) ASSERT_EQ(replies.count(reply), 1U) << reply;
 }
 
+TEST_F(ServiceTest, ALogThatThrowsAtARemovalDoesNotHideIt) {
+  ServiceOptions options = OptionsOf('a');
+  options.log = [](Severity /*severity*/, const std::string& line) {
+    if (line.contains("has removed this node")) throw std::runtime_error("no ink");
+  };
+  ASSERT_EQ(Service::Init(options, FoundingOf('a', "a")), Status::Ok());
+  services_['a'] = *Service::Start(options, std::make_unique<Tally>());
+  const Joining joining{Server('b'), ClientAddress('a'), "a"};
+  services_['b'] = *Service::Join(OptionsOf('b'), joining, std::make_unique<Tally>());
+  EXPECT_EQ(services_['a']->Wait().code(), ErrorCode::kNotFound);
+}
+
 TEST_F(ServiceTest, AServerThatJoinsGetsASnapshotAndItsClientsFollow) {
   options_.tuning.replica.snapshot_log_bytes = 1000;
   options_.tuning.replica.covered_log_bytes = 0;
