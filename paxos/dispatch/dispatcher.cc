@@ -107,9 +107,10 @@ bool Dispatcher::TakeEncodedCall(const Asker& asker, const CallKey& key, std::st
                                  bool is_admin) {
   owner_.OnCall(asker, TimeOfCalls());
   if (typed_clients_.Watches(asker.connection) || key.session < first_session_ ||
-      !IsAdmitted(asker.connection, key.session, is_admin) ||
-      scheduler_.NeedsUsers().value_or(true))
+      !IsAdmitted(asker.connection, key.session, is_admin))
     return false;
+  const std::optional<bool> needs_user = scheduler_.NeedsUsers();
+  if (!needs_user || (*needs_user && !owner_.UserOf(asker.connection).empty())) return false;
   sessions_.SubmitEncoded(TimeOfCalls(), asker, key, command);
   return true;
 }
