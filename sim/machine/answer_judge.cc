@@ -6,6 +6,13 @@
 
 namespace paxos::sim::detail {
 
+namespace {
+
+// It fits the smallest slot that a seed draws.
+constexpr std::size_t kSmallCallBytesMax = 100;
+
+}  // namespace
+
 AnswerJudge::Open& AnswerJudge::Find(const Asker& asker) {
   const auto found = open_.find({asker.connection, asker.request});
   PAXOS_CHECK("INV-43", found != open_.end(), Verbatim{"no such request is owed an answer"},
@@ -22,6 +29,7 @@ void AnswerJudge::OnRequest(const Asker& asker, const SessionRequestBody& body) 
   if (const auto* cancel = std::get_if<CancelCall>(&body))
     request.call = CallKey{cancel->session, cancel->seq};
   if (!request.call) return;
+  request.is_small_call = Encode(body).size() <= kSmallCallBytesMax;
   for (auto& [other_asker, other] : open_) {
     if (&other == &request || other.call != request.call) continue;
     (other_asker.first > asker.connection ? request : other).must_be_pending = false;
@@ -29,6 +37,12 @@ void AnswerJudge::OnRequest(const Asker& asker, const SessionRequestBody& body) 
 }
 
 void AnswerJudge::OnPassedOn(const Asker& asker) { Find(asker).must_be_pending = false; }
+
+void AnswerJudge::OnRefused(const Asker& to) {
+  const auto found = open_.find({to.connection, to.request});
+  PAXOS_CHECK("INV-43", found == open_.end() || !found->second.is_small_call,
+              Verbatim{"a call is refused without a cause"}, to.connection, to.request);
+}
 
 void AnswerJudge::OnFinalAnswer(const Asker& to) {
   const bool is_notice = to.request == RequestId{} || to.request == paxos::detail::kTieRequest;

@@ -5,6 +5,7 @@
 //    the call that it asked for. So no request is forgotten, and none is kept after its answer.
 //  - Of several sendings of one call, only that on the newest connection must be answered [X1].
 //    One answer serves all sendings on that connection.
+//  - A call is refused for good only if it may be too large for a slot.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +23,7 @@ class AnswerJudge {
   // The scheduler or the subscriptions have taken this question over.
   void OnPassedOn(const Asker& asker);
   void OnWaits(const Asker& to) { Find(to); }
+  void OnRefused(const Asker& to);
   void OnFinalAnswer(const Asker& to);
   void OnDisconnect(ConnectionId connection);
   // Not during a handover, in which answers are held back.
@@ -31,6 +33,7 @@ class AnswerJudge {
   struct Open {
     std::optional<CallKey> call{};
     std::uint64_t sendings = 0;  // without a final answer
+    bool is_small_call = false;
     bool must_be_pending = true;
     bool is_pending = false;
   };

@@ -11,6 +11,11 @@ void LocalReadJudge::OnRequest(const Asker& asker, const service::LocalInquiry& 
   reads_.try_emplace({asker.connection, asker.request}, Read{inquiry, plain_->now()});
 }
 
+void LocalReadJudge::OnQuestion(const Asker& asker, const Question& question) {
+  reads_.try_emplace({asker.connection, asker.request},
+                     Read{{question.payload}, plain_->now(), false});
+}
+
 void LocalReadJudge::OnAnswered(const Asker& asker, std::string_view question,
                                 const std::string& answer, CommandIndex state) {
   const auto read = reads_.find({asker.connection, asker.request});
@@ -25,14 +30,16 @@ bool LocalReadJudge::OnResponse(const Asker& to, const SessionAnswer& answer) {
   const auto* answered = std::get_if<QuestionAnswered>(&answer);
   if (found == reads_.end() || answered == nullptr) return false;
   const Read& read = found->second;
-  const auto report = Decode<service::LocalReport>(answered->payload);
+  const Result<service::LocalReport> report =
+      read.is_local ? Decode<service::LocalReport>(answered->payload)
+                    : service::LocalReport{answered->payload, Duration{}};
   PAXOS_CHECK("R2", report && read.answers.contains(report->answer),
               Verbatim{"the machine has not given this answer"}, to.request, answered->payload);
   const std::optional<Duration> age = report->age;
   const std::optional<Duration> bound = read.inquiry.max_age;
   PAXOS_CHECK("R2", !bound || (age && (*age < *bound || *age == Duration{})), age, bound);
   plain_->CheckAge(read.answers.at(report->answer), age, read.came);
-  return true;
+  return read.is_local;
 }
 
 void LocalReadJudge::OnDisconnect(ConnectionId connection) {

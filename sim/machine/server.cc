@@ -5,6 +5,18 @@
 
 namespace paxos::sim {
 
+namespace {
+
+paxos::detail::SessionOwner OwnerOfAll(std::string_view /*user*/) {
+  return paxos::detail::SessionOwner(paxos::detail::kOwnerMark << paxos::detail::kOwnerDigestBits);
+}
+
+Nonce OwnedNonce(paxos::detail::SessionOwner owner, const Nonce& drawn) {
+  return {owner.value(), drawn.high ^ drawn.low};
+}
+
+}  // namespace
+
 MachineServer::MachineServer(const Seams& seams, const SessionServerOptions& options,
                              std::unique_ptr<ServiceMachine> machine, MachineDrawing& drawing,
                              const detail::Slicing& slicing)
@@ -13,7 +25,9 @@ MachineServer::MachineServer(const Seams& seams, const SessionServerOptions& opt
       drawing_(drawing),
       machine_(std::move(machine)),
       plain_(slicing.plain),
-      dispatcher_({options}, guarded_, seams.storage, seams.transport, *this, &seams.observer),
+      is_admin_(seams.options.life % 4 < 2),
+      dispatcher_({.sessions = options, .owner_for = OwnerOfAll, .owned_nonce = OwnedNonce},
+                  guarded_, seams.storage, seams.transport, *this, &seams.observer),
       apply_(dispatcher_, self_, slices_, slicing,
              std::bind_front(&detail::AnswerJudge::OnPassedOn, &answers_)) {
   guarded_.WhenAnswering([this](std::string_view question, const std::string& answer) {
@@ -45,8 +59,10 @@ void MachineServer::OnBytes(Instant now, SocketId from, std::string_view bytes) 
   const SessionRequest request = *Decode<SessionRequest>(bytes);
   const ConnectionId connection{from.value()};
   now_ = now;
+  is_opening_ = std::holds_alternative<OpenSession>(request.body);
   if (request.id != paxos::detail::kTieRequest) NoteRequest({connection, request.id}, request.body);
-  const Status taken = dispatcher_.OnRequest(connection, bytes, /*is_admin=*/true);
+  const Status taken = dispatcher_.OnRequest(connection, bytes, is_admin_);
+  is_opening_ = false;
   PAXOS_CHECK("INV-43", taken.ok(), taken);
 }
 
@@ -58,6 +74,8 @@ void MachineServer::NoteRequest(const Asker& asker, const SessionRequestBody& bo
   if (std::holds_alternative<ReadEmitted>(inquiry)) answers_.OnPassedOn(asker);
   if (const auto* local = std::get_if<service::LocalInquiry>(&inquiry))
     local_reads_.OnRequest(asker, *local);
+  if (const auto* asked = std::get_if<Question>(&inquiry); asked != nullptr && plain_ != nullptr)
+    local_reads_.OnQuestion(asker, *asked);
 }
 
 void MachineServer::OnServerInquiry(const Asker& asker, const service::Inquiry& inquiry,
@@ -68,8 +86,7 @@ void MachineServer::OnServerInquiry(const Asker& asker, const service::Inquiry& 
 
 // All clients are of this cluster, so only a session that has ended may be turned away.
 void MachineServer::OnTurnedAway(SessionId session) {
-  PAXOS_CHECK("X1",
-              session.value() <= server_.applied().value() && !server_.sessions().IsAlive(session),
+  PAXOS_CHECK("X1", session.value() <= server_.applied().value() && !table_.IsAlive(session),
               session);
 }
 
@@ -82,6 +99,9 @@ void MachineServer::OnAnswer(const Asker& /*asker*/, const ServerAnswer& answer)
 void MachineServer::Send(ConnectionId to, const std::string& response) {
   const auto [id, answer] = *paxos::detail::DecodeWithReasons<SessionResponse>(response);
   const Asker asker{to, id};
+  const auto* refused = std::get_if<Refused>(&answer);
+  if (refused != nullptr && refused->reason != ErrorReason::kReplyTooLarge)
+    answers_.OnRefused(asker);
   std::holds_alternative<CallWaits>(answer) ? answers_.OnWaits(asker)
                                             : answers_.OnFinalAnswer(asker);
   if (local_reads_.OnResponse(asker, answer)) plain_->Hit(MachineMark::kLocalRead);

@@ -50,11 +50,13 @@ class MachineServer final : public Program, private service::detail::DispatcherO
   [[nodiscard]] detail::JudgedScheduler& scheduler() { return apply_; }
 
  private:
-  // Clients have no certificates, so no call names a user.
   Instant Now() override { return now_; }
   void Send(ConnectionId to, const std::string& response) override;
   [[nodiscard]] bool HasRoom(ConnectionId /*connection*/) const override { return true; }
-  [[nodiscard]] std::string_view UserOf(ConnectionId /*connection*/) const override { return {}; }
+  // All sessions have one owner, but no call names a user.
+  [[nodiscard]] std::string_view UserOf(ConnectionId /*connection*/) const override {
+    return is_opening_ ? "user" : "";
+  }
   void OnServerInquiry(const Asker& asker, const service::Inquiry& inquiry, bool is_admin) override;
   void OnAnswer(const Asker& asker, const ServerAnswer& answer) override;
   void OnTurnedAway(SessionId session) override;
@@ -66,6 +68,7 @@ class MachineServer final : public Program, private service::detail::DispatcherO
   MachineDrawing& drawing_;
   std::unique_ptr<ServiceMachine> machine_;
   MachineJudge* plain_;
+  const bool is_admin_;  // of all clients in this life. Otherwise the gate checks each connection.
   detail::SliceJudge slices_{self_, *machine_, plain_};
   detail::GuardedMachine guarded_{*machine_, slices_};
   detail::AnswerJudge answers_;
@@ -76,6 +79,7 @@ class MachineServer final : public Program, private service::detail::DispatcherO
   Instant now_{};
   const SessionTable& table_ = server_.sessions();  // judges may look while it is lent
   bool shows_state_ = true;
+  bool is_opening_ = false;                                      // the request that is being taken
   std::vector<std::pair<ConnectionId, std::string>> responses_;  // of this turn
 };
 

@@ -36,7 +36,7 @@ void CallJudge::FailOrNote(std::string_view tag, const std::string& what) const 
 }
 
 // Null for the operator's processes.
-const Server* CallJudge::CallingServer() const {
+Server* CallJudge::CallingServer() const {
   const os::Machine* machine = os::kernel().scheduler.running().process->machine;
   const auto server = std::ranges::find(world_.servers, machine, &Server::machine);
   return server == world_.servers.end() ? nullptr : &*server;
@@ -245,6 +245,7 @@ void CallJudge::OnInput(const ApplyContext& command, std::size_t number, const I
   if (IsBeyondBackup(command.index)) return;
   if (const std::string wrong = times_of_day_.Judge(command); !wrong.empty())
     Fail("U3", "on " + Caller() + ", " + wrong);
+  if (input.request) CheckIsNotReplayed(command.index);
   LoggedCommand& logged = log_[command.index];
   const bool is_last = command.index == log_.rbegin()->first;
   if (number == logged.steps.size() && is_last) {
@@ -256,6 +257,14 @@ void CallJudge::OnInput(const ApplyContext& command, std::size_t number, const I
                      "were acknowledged up to index {}",
                      Caller(), command.index.value(), acknowledged_.value()));
   }
+}
+
+void CallJudge::CheckIsNotReplayed(CommandIndex index) const {
+  Server* const server = CallingServer();
+  if (server == nullptr || !world_.has_lone_services || !world_.is_plain()) return;
+  server->applied = index;
+  if (index <= server->saved && !server->may_find_damage)
+    Fail("STOP", fmt::format("{} replays index {} after an orderly stop", Caller(), index.value()));
 }
 
 void CallJudge::OnOutput(CommandIndex index, std::size_t number, const CallOutcome& outcome) {

@@ -13,6 +13,7 @@
 //   THROWS    The machine throws at a command.
 //   U3        The time of day falls or differs, or a new call is refused after the upgrade.
 //   THREAD    A lone service calls its machine on a second thread.
+//   STOP      A lone service replays a call that it had applied before an orderly stop [U2].
 //   FORGOT    A cluster is restored without a call that its backup or its survivors must have.
 //
 // With two versions of the machine, copies that reply differently end no run. That is noted in the
@@ -164,7 +165,8 @@ class CallJudge {
                                                           const MachineTest<>& test) const;
   // As Fail, unless an upgrade may be the cause.
   void FailOrNote(std::string_view tag, const std::string& what) const;
-  [[nodiscard]] const Server* CallingServer() const;
+  [[nodiscard]] Server* CallingServer() const;
+  void CheckIsNotReplayed(CommandIndex index) const;
   [[nodiscard]] std::string NameOfCopy() const;
 
   World& world_;

@@ -6,6 +6,7 @@
 
 #include "net/service/certificates.h"
 #include "quorate/service.h"
+#include "sim/real/lead_judge.h"
 #include "sim/real/machine_deployment.h"
 #include "sim/real/os/memory.h"
 #include "sim/real/supervisor.h"
@@ -56,20 +57,35 @@ class Services final : public MachineDeployment {
     if (world_.has_small_ports) ::setrlimit(RLIMIT_NOFILE, &few);
     std::atomic<bool> has_ended = false;
     service::ServiceOptions options = OptionsOf(server);
-    options.on_end = [&has_ended](const Status& /*why*/) { has_ended = true; };
+    std::atomic<const Service*> running = nullptr;
+    LeadJudge lead(world_, server.name());
+    options.on_end = [&](const Status& /*why*/) {
+      if (const Service* const own = running) static_cast<void>(own->status());  // a program may
+      lead.OnEnded();
+      has_ended = true;
+    };
+    if (!options.on_lead && world_.plan.chance.Of(Subject::kSwarm, 112).Chance(1, 2))
+      lead.Watch(options);
+    if (!server.has_begun && DrawsOfProcess(1).Chance(1, 8))
+      std::this_thread::sleep_for(seconds{2});
+    server.has_begun = true;
     const Result<std::unique_ptr<Service>> started = Start(server, options);
     if (!started) return ExitCodeOf(started.error());
     Service& service = **started;
+    running = &service;
     server.disk = Server::Disk::kInUse;
     if (server.is_read_replica) world_.Hit(RealMark::kReadReplica);
     for (Random random = DrawsOfProcess(0); !has_ended;) {
       // Why it has failed shows in its exit.
-      const ServerVerdict verdict = service.status().verdict;
+      const ServerVerdict verdict = lead.StatusOf(service).verdict;
       if (verdict.state != ServerState::kFailed) OnVerdicts(server, {{NameOf(0), verdict}});
       const bool may_call = world_.is_founded || !world_.has_two_versions;  // see rollout.h
+      const bool blocks = world_.plan.classes.Has(FaultClass::kSlowMachine) && random.Chance(1, 4);
       if (random.Chance(1, 4) && may_call && !world_.is_closing)
         Send(service, 0, has_questions() && random.Chance(1, 3), random,
-             [](const Status&, bool) {});
+             [blocks](const Status&, bool) {
+               if (blocks) std::this_thread::sleep_for(milliseconds{600});
+             });
       std::this_thread::sleep_for(milliseconds{250});
     }
     return ExitCodeOf(service.Wait());

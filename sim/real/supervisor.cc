@@ -91,7 +91,13 @@ void Supervisor::OnLine(const os::Process& process) {
   if (process.last_line.find("leading in ballot") != std::string::npos) {
     ++world_.counts.leads;
     world_.last_leader = &*server;
+    const auto is_missing = [](const Server& each) {
+      return !each.has_begun && !each.is_read_replica;
+    };
+    if (world_.has_lone_services && std::ranges::any_of(world_.servers, is_missing))
+      world_.Fail("N1", server->name() + " leads before all founders have begun");
   }
+  if (process.last_line.contains("the state was not saved")) server->applied = {};
   if (process.last_line.find("the disk is damaged") != std::string::npos &&
       !server->may_find_damage)
     world_.Fail("DAMAGED", "although its disk has kept all that was synced, " + server->name() +
@@ -106,6 +112,7 @@ void Supervisor::Tend() {
     if (!IsDue(server)) continue;
     server.is_stopping = server.is_ready = server.was_refused = false;
     server.runs = server.installed;
+    server.applied = {};
     server.has_run_new = server.has_run_new || server.runs == detail::ProgramVersion::kNew;
     server.may_end = server.had_disk_trouble = server.disk_troubles > 0;
     Start(server, [this, &server] { return deployment_.Serve(server); });
@@ -138,6 +145,8 @@ void Supervisor::OnEnded(Server& server, const os::Process& process) {
   server.is_ready = false;
   // SIGTERM also ends a process that has no handler yet.
   const int status = *process.status;
+  if (status == 0 && !server.had_disk_trouble)
+    server.saved = std::max(server.saved, server.applied);
   if (server.is_stopping && (status == 0 || status == SIGTERM)) return;
   if (!CheckNoCrash(world_, process)) return;
   server.starts_at = World::now() + DurationBetween(random_, milliseconds{100}, seconds{2});
@@ -180,6 +189,7 @@ void Supervisor::ReplaceDisk(Server& server) {
   server.machine->disk->Erase();
   server.disk = Server::Disk::kNew;
   ++server.new_disks;
+  server.saved = {};
   server.was_replaced = true;
   server.failed_starts = 0;
   world_.Hit(RealMark::kDiskReplaced);

@@ -1,6 +1,6 @@
 // The service manager of all machines. It starts each server and client, starts it again when it
 // has ended, and fails the run if a process ends without a cause (tag ENDED), or finds damage
-// that nobody has done (DAMAGED).
+// that nobody has done (DAMAGED). No lone service may lead before all founders have begun (N1).
 //
 // A replica may end for these causes:
 //  - Its disk is full or fails, or descriptors run out, until it has had no fault for 10 s. Later,

@@ -62,6 +62,11 @@ struct Server : Unit {
   Disk disk = Disk::kFirst;
   int new_disks = 0;
 
+  // ---- of a lone service
+  bool has_begun = false;  // to start, at some time
+  CommandIndex applied{};  // by its present or last process
+  CommandIndex saved{};    // by its last orderly stop, as far as it has said
+
   // ---- which version of the machine its next process runs, and its present or last one
   detail::ProgramVersion installed = detail::ProgramVersion::kNew;
   detail::ProgramVersion runs = detail::ProgramVersion::kNew;
