@@ -91,12 +91,13 @@ TEST_F(LockctlTest, RunHoldsTheLockForWhatTheCommandLeavesBehind) {
 }
 
 // timeout(1) begins a group of its own, where a signal to the command's does not reach its job.
+// The sleeper itself says when it is there: one that is forked after the signal would never get it.
 TEST_F(LockctlTest, RunEndsAndAwaitsWhatHasAGroupOfItsOwn) {
   const std::string script =
-      "timeout 600 sh -c 'trap \"echo term; exit\" TERM; echo $$; sleep 600 & "
+      "timeout 600 sh -c 'trap \"echo term; exit\" TERM; (echo ready; exec sleep 600) & "
       "wait'; true";
   const auto run = StartCtl({"run", "a", "--", "bash", "-c", script});
-  ASSERT_TRUE(run->AwaitOut("\n"));
+  ASSERT_TRUE(run->AwaitOut("ready"));
   run->Signal(SIGTERM);
   EXPECT_EQ(run->ExitCode(), 128 + SIGTERM);
   EXPECT_NE(run->Out().find("term"), std::string::npos) << "it had ended before the lock was free";
