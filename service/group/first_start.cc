@@ -16,6 +16,15 @@ constexpr const char* kAdmittedFile = "/admitted";
 
 }  // namespace
 
+// Restore writes the first batch itself, with a snapshot whose level is lower than that of any
+// later one.
+PersistSeq DurableAtFounding(const Replica& replica) {
+  const SnapshotInfo& snapshot = replica.compaction().newest();
+  const bool is_restored =
+      snapshot.mark == Slot{1} && snapshot.position.levels.core == kSnapshotLevel;
+  return PersistSeq{is_restored ? 1U : 0U};
+}
+
 Result<std::unique_ptr<FirstStart>> FirstStart::Begin(net::Runtime& runtime, const Setup& setup,
                                                       Disk disk, ClientOptions options,
                                                       OnVerdict on_verdict) {

@@ -12,11 +12,15 @@
 #include <memory>
 #include <string>
 
+#include "paxos/replica/replica.h"
 #include "service/client/caller.h"
 #include "service/files/setup.h"
 #include "storage/files/replace_file.h"
 
 namespace paxos::service {
+
+// A founder's disk that holds no more has never voted.
+[[nodiscard]] PersistSeq DurableAtFounding(const Replica& replica);
 
 class FirstStart {
  public:

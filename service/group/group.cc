@@ -6,7 +6,6 @@
 #include <cstdlib>
 #include <utility>
 
-#include "net/peers/reach.h"
 #include "net/slices.h"
 #include "net/streams/starting.h"
 #include "net/tls/owned_nonce.h"
@@ -41,15 +40,6 @@ Result<std::unique_ptr<detail::MonitorPort>> OpenMonitor(const std::string& addr
     return detail::ObstacleOf(handle.replay().verdict().value_or(handle.status().verdict));
   };
   return detail::MonitorPort::Open(address, {.metrics = text, .obstacle = obstacle});
-}
-
-// A host that the group does not list may join it, and may learn that a removal is done.
-bool IsOpenToAnyHost(std::string_view host, const Inquiry& inquiry, const Replica& replica) {
-  const auto* change = std::get_if<MemberChange>(&inquiry);
-  if (host.empty() || change == nullptr) return false;
-  if (const auto* add = std::get_if<AddMember>(change)) return add->member.name == host;
-  const auto* removal = std::get_if<RemoveMember>(change);
-  return removal != nullptr && replica.configurations().WasRemoved(removal->node);
 }
 
 detail::DispatcherOptions DispatcherOptionsOf(const SessionServerOptions& sessions) {
@@ -155,23 +145,23 @@ Group::Group(net::Runtime& runtime, const detail::LaunchOptions& options, const 
              std::unique_ptr<storage::LevelDbStorage> disk, const SessionServerOptions& sessions,
              WatchedMachine& machine, detail::GroupHandle& handle)
     : runtime_(runtime),
-      cluster_(shell.transport.cluster),
       machine_(machine),
       handle_(handle),
       log_(shell.log),
       stop_time_max_(sessions.stop_time_max),
       is_restored_founder_(detail::ReadAncestor(options.directory).has_value()),
-      has_own_transport_(options.transport != nullptr),
       history_(std::move(history)),
       disk_(std::move(disk)),
       shell_(runtime, shell, *disk_, parts),
       ports_(runtime, dispatcher_, backups_, shell.log,
-             {.on_inquiry = std::bind_front(&Group::OnServerInquiry, this),
-              .members_news = std::bind_front(&Group::MembersNews, this)}),
+             {.on_inquiry = std::bind_front(&ServerInquiries::Answer, &inquiries_),
+              .members_news = std::bind_front(&ServerInquiries::MembersNews, &inquiries_)}),
       dispatcher_(DispatcherOptionsOf(sessions), machine, *disk_, shell_.transport(), ports_,
                   &shell_.events()),
       loop_(runtime, *this),
       lead_(sessions_, options),
+      inquiries_(shell, options.transport != nullptr, shell_, ports_, dispatcher_, machine,
+                 *history_, placement_),
       on_members_(options.on_members) {
   sessions_.node().SliceBy(net::Slices{});  // for the reads that the loop answers itself
   shell_.AmendStatusBy([this](NodeStatus& status) {
@@ -226,7 +216,8 @@ void Group::OnLastTurn() {
 Status Group::TakePart(const Setup& setup, const ShellOptions& shell, storage::Worker* file_writer,
                        const ClientOptions& asking) {
   const auto open = [this] { return loop_.OpenNetwork().Annotate("the address for servers"); };
-  if (setup.has_joined() || setup.others.empty() || node().durable() > DurableAtFounding())
+  if (setup.has_joined() || setup.others.empty() ||
+      node().durable() > DurableAtFounding(node().replica()))
     return open();
   const Result<bool> has_passed = FirstStart::HasPassed(shell.directory);
   if (!has_passed || *has_passed) return has_passed ? open() : has_passed.error();
@@ -241,15 +232,6 @@ Status Group::TakePart(const Setup& setup, const ShellOptions& shell, storage::W
   if (!begun) return begun.error();
   first_start_ = *std::move(begun);
   return Status::Ok();
-}
-
-// A founder's disk that holds no more has never voted. Restore writes the first batch itself, with
-// a snapshot whose level is lower than that of any later one.
-PersistSeq Group::DurableAtFounding() const {
-  const SnapshotInfo& snapshot = node().replica().compaction().newest();
-  const bool is_restored =
-      snapshot.mark == Slot{1} && snapshot.position.levels.core == kSnapshotLevel;
-  return PersistSeq{is_restored ? 1U : 0U};
 }
 
 // Only a turn changes the status, so an idle group is not woken for it again and again.
@@ -309,7 +291,7 @@ void Group::TellOfMembers() {
   const bool has_changed = std::exchange(members_version_, version) != version;
   if (has_changed) {
     TellPortsOfMembers();
-    ports_.SendToAll(MembersNews());
+    ports_.SendToAll(inquiries_.MembersNews());
   }
   const bool is_first = !std::exchange(has_told_members_, true);
   if (!has_changed && !is_first) return;
@@ -329,98 +311,6 @@ void Group::TellPortsOfMembers() {
   std::set<std::string> names;
   for (const MemberInfo& member : members.members) names.insert(member.name);
   ports_.SetMemberNames(std::move(names));
-}
-
-// ---- what clients ask about the server itself -----------------------------------------------
-
-void Group::OnServerInquiry(const Asker& asker, const Inquiry& inquiry, bool is_admin) {
-  const bool needs_admin = std::holds_alternative<MemberChange>(inquiry) ||
-                           std::holds_alternative<HandOverInquiry>(inquiry) ||
-                           std::holds_alternative<detail::HoldInquiry>(inquiry) ||
-                           std::holds_alternative<detail::KeepInquiry>(inquiry);
-  if (needs_admin && !is_admin &&
-      !IsOpenToAnyHost(ports_.HostOf(asker.connection), inquiry, node().replica()))
-    return dispatcher_.Refuse(asker, {"this takes the certificate of a server, or of user admin",
-                                      ErrorReason::kForbidden});
-  const auto answer = [&]<class Asked>(const Asked& asked) {
-    constexpr bool kIsForMachine = std::is_same_v<Asked, Question> ||
-                                   std::is_same_v<Asked, LocalInquiry> ||
-                                   std::is_same_v<Asked, ReadEmitted>;
-    if constexpr (!kIsForMachine) On(asker, asked);
-  };
-  std::visit(answer, inquiry);
-}
-
-std::string Group::EncodedMembers() const {
-  MembersReport report{cluster_, node().members(net::Now())};
-  for (const NodeId founder : report.members.founders)
-    if (node().replica().RememberedDurable(founder) > DurableAtFounding())
-      report.heard_of.push_back(founder);
-  return Encode(report);
-}
-
-std::string Group::MembersNews() const {
-  return Encode(SessionResponse{RequestId{}, QuestionAnswered{EncodedMembers()}});
-}
-
-void Group::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {
-  dispatcher_.Tell(asker, Encode(StatusReport{shell_.status()}));
-}
-
-void Group::On(const Asker& asker, const detail::VerdictInquiry& /*inquiry*/) {
-  NodeStatus current = shell_.status();
-  paxos::detail::AddWait(current, machine_.Complaint(), VerdictCause::kSlowMachine);
-  dispatcher_.Tell(asker, paxos::detail::EncodeWithReasons(
-                              detail::VerdictReport{{current}, current.verdict, current}));
-}
-
-void Group::On(const Asker& asker, const OutlineInquiry& /*inquiry*/) {
-  apply_.Ask(asker, 0, [this](ServiceMachine& /*machine*/, const Levels& /*levels*/) {
-    return QuestionAnswered{Encode(history_->outline())};
-  });
-}
-
-void Group::On(const Asker& asker, const MembersInquiry& inquiry) {
-  const auto look = [this](const Asker& to) { dispatcher_.Tell(to, EncodedMembers()); };
-  if (!inquiry.is_linearizable) return look(asker);
-  sessions_.Read(net::Now(), asker, look);
-}
-
-void Group::On(const Asker& asker, const MemberChange& change) {
-  const Status reach =
-      net::detail::CheckChangeReaches(change, node().replica().KnownMembers().members);
-  if (!reach.ok() && !has_own_transport_)
-    return Tell(asker, paxos::detail::RefuseChange(reach.message()));
-  Tell(asker, sessions_.node().ChangeMembers(net::Now(), change));
-}
-
-// A successor that was asked for "anybody else" would hand over as well.
-void Group::On(const Asker& asker, const HandOverInquiry& inquiry) {
-  if (inquiry.to == NodeId{}) return dispatcher_.Refuse(asker, {"name the server that is to lead"});
-  Tell(asker, placement_ ? placement_->HandOver(inquiry.to)
-                         : sessions_.node().HandOver(net::Now(), inquiry.to));
-}
-
-void Group::On(const Asker& asker, const detail::ShapesInquiry& /*inquiry*/) {
-  sessions_.Read(net::Now(), asker, [this](const Asker& to) {
-    dispatcher_.Tell(to, std::string(sessions_.sessions().terms().shapes()));
-  });
-}
-
-void Group::On(const Asker& asker, const detail::HoldInquiry& inquiry) {
-  if (!sessions_.IsLeading()) return sessions_.AnswerWhereToAsk(asker);
-  Tell(asker, sessions_.terms()->Hold(inquiry.holds));
-}
-
-void Group::On(const Asker& asker, const detail::KeepInquiry& inquiry) {
-  if (inquiry.keeper != node().replica().options().self || inquiry.token == 0)
-    return dispatcher_.Refuse(asker, {"another server than the named one is at this address"});
-  Tell(asker, sessions_.node().KeepState(net::Now(), inquiry.token));
-}
-
-void Group::Tell(const Asker& asker, const ChangeAnswer& answer) {
-  if (answer.state == ChangeState::kNotLeader) return sessions_.AnswerWhereToAsk(asker);
-  dispatcher_.Tell(asker, paxos::detail::EncodeWithReasons(answer));
 }
 
 }  // namespace paxos::service

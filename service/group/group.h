@@ -22,6 +22,7 @@
 #include "service/group/lead_placement.h"
 #include "service/group/lead_reporter.h"
 #include "service/group/protection.h"
+#include "service/group/server_inquiries.h"
 #include "service/monitor/monitor_port.h"
 
 namespace paxos::service {
@@ -71,7 +72,6 @@ class Group final : private net::TurnHandler {
   Status Replay();
   Status TakePart(const Setup& setup, const ShellOptions& shell, storage::Worker* file_writer,
                   const ClientOptions& asking);
-  [[nodiscard]] PersistSeq DurableAtFounding() const;
   void Begin(const detail::LaunchOptions& options);
   Instant EndTurn(Instant now);
   Instant TendMachine(Instant now);
@@ -81,29 +81,12 @@ class Group final : private net::TurnHandler {
   Instant OnTurn(Instant now) override;
   void Publish();
 
-  // ---- what clients ask about the server itself
-  void OnServerInquiry(const Asker& asker, const Inquiry& inquiry, bool is_admin);
-  void On(const Asker& asker, const StatusInquiry& inquiry);
-  void On(const Asker& asker, const MembersInquiry& inquiry);
-  void On(const Asker& asker, const MemberChange& change);
-  void On(const Asker& asker, const HandOverInquiry& inquiry);
-  void On(const Asker& asker, const OutlineInquiry& inquiry);
-  void On(const Asker& asker, const detail::VerdictInquiry& inquiry);
-  void On(const Asker& asker, const detail::ShapesInquiry& inquiry);
-  void On(const Asker& asker, const detail::HoldInquiry& inquiry);
-  void On(const Asker& asker, const detail::KeepInquiry& inquiry);
-  [[nodiscard]] std::string EncodedMembers() const;
-  [[nodiscard]] std::string MembersNews() const;
-  void Tell(const Asker& asker, const ChangeAnswer& answer);
-
   net::Runtime& runtime_;
-  const ClusterId cluster_;
   WatchedMachine& machine_;
   detail::GroupHandle& handle_;
   const Log log_;
   const Duration stop_time_max_;
   const bool is_restored_founder_;
-  const bool has_own_transport_;
   storage::Lend lend_;
   const std::unique_ptr<detail::History> history_;
   const std::unique_ptr<storage::LevelDbStorage> disk_;
@@ -116,7 +99,8 @@ class Group final : private net::TurnHandler {
   paxos::detail::Backups backups_{sessions_};
   detail::LeadReporter lead_;
   std::optional<detail::LeadPlacement> placement_;  // on a Host
-  std::size_t open_sessions_ = 0;                   // when the machine was last at rest
+  ServerInquiries inquiries_;
+  std::size_t open_sessions_ = 0;  // when the machine was last at rest
   decltype(ServiceOptions::on_members) on_members_;
   bool has_told_members_ = false;
   std::unique_ptr<FirstStart> first_start_;  // until that has its verdict
