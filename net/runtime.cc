@@ -93,6 +93,7 @@ struct Runtime::State final : detail::Reactor::Turns {
 
   // Functions may own connections, which cancel timers, forget sockets and post when they go.
   ~State() override {
+    std::unique_lock{stopping}.unlock();
     if (hosting != nullptr) hosting->Leave();
     if (reactor) reactor->DropErrands();
     while (!timers.empty()) timers.extract(timers.begin());
@@ -139,6 +140,8 @@ struct Runtime::State final : detail::Reactor::Turns {
   std::function<void(const SlowTurn&)> when_slow;
   std::function<void()> begin_turn;
   std::atomic<bool> stopped = false;
+  std::mutex
+      stopping;  // held by Stop, since the runtime may be destroyed as soon as it has stopped
 
   // Below what functions that are dropped with them still refer to.
   std::optional<detail::Reactor> reactor;  // this or `hosting`
@@ -390,9 +393,10 @@ void Runtime::Finish() {
 }
 
 void Runtime::Stop() {
-  const std::shared_ptr<Inbox> inbox = state_->inbox;  // an AtStop may destroy the runtime at once
-  state_->stopped = true;
-  inbox->Wake();
+  State& state = *state_;
+  const std::lock_guard lock(state.stopping);
+  state.stopped = true;
+  state.inbox->Wake();
 }
 
 void Runtime::Post(std::function<void()> function) { state_->inbox->Post(std::move(function)); }
