@@ -268,6 +268,7 @@ Instant Group::EndTurn(Instant now) {
   ports_.EndTurn(now);
   dispatcher_.EndTurn(now);
   const Instant stopping = stop_ ? stop_->OnTurn(now) : kNever;
+  if (stop_) lead_.ReportIfLost();  // it resigns before it saves
   if (node().failed()) return kNever;
   return std::min({stopping, dispatcher_.next_wakeup(), tending});
 }

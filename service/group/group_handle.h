@@ -48,7 +48,8 @@ class GroupHandle {
   void OnOpening(net::detail::Loop& loop, const WatchedMachine& machine, Log log);
   void OnStarted(Group& group);
   void Publish(ServerMetrics metrics);
-  // Stops the loop. The first reason is logged, since the program may never call Wait.
+  // Stops the loop. The first reason stays, but a failure or a removal replaces a callback's
+  // exception. It is logged, since the program may never call Wait.
   void End(Ending ending, const Status& why);
   // That reason, or ok.
   [[nodiscard]] Status why() const;
