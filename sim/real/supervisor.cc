@@ -97,7 +97,7 @@ void Supervisor::OnLine(const os::Process& process) {
     if (world_.has_lone_services && std::ranges::any_of(world_.servers, is_missing))
       world_.Fail("N1", server->name() + " leads before all founders have begun");
   }
-  if (process.last_line.contains("the state was not saved")) server->applied = {};
+  if (process.last_line.contains("the state was not saved")) server->has_given_up_saving = true;
   if (process.last_line.find("the disk is damaged") != std::string::npos &&
       !server->may_find_damage)
     world_.Fail("DAMAGED", "although its disk has kept all that was synced, " + server->name() +
@@ -113,6 +113,7 @@ void Supervisor::Tend() {
     server.is_stopping = server.is_ready = server.was_refused = false;
     server.runs = server.installed;
     server.applied = {};
+    server.has_given_up_saving = false;
     server.has_run_new = server.has_run_new || server.runs == detail::ProgramVersion::kNew;
     server.may_end = server.had_disk_trouble = server.disk_troubles > 0;
     Start(server, [this, &server] { return deployment_.Serve(server); });
@@ -145,7 +146,7 @@ void Supervisor::OnEnded(Server& server, const os::Process& process) {
   server.is_ready = false;
   // SIGTERM also ends a process that has no handler yet.
   const int status = *process.status;
-  if (status == 0 && !server.had_disk_trouble)
+  if (status == 0 && !server.had_disk_trouble && !server.has_given_up_saving)
     server.saved = std::max(server.saved, server.applied);
   if (server.is_stopping && (status == 0 || status == SIGTERM)) return;
   if (!CheckNoCrash(world_, process)) return;

@@ -63,9 +63,10 @@ struct Server : Unit {
   int new_disks = 0;
 
   // ---- of a lone service
-  bool has_begun = false;  // to start, at some time
-  CommandIndex applied{};  // by its present or last process
-  CommandIndex saved{};    // by its last orderly stop, as far as it has said
+  bool has_begun = false;            // to start, at some time
+  CommandIndex applied{};            // by its present or last process
+  CommandIndex saved{};              // by its last orderly stop, as far as it has said
+  bool has_given_up_saving = false;  // that process
 
   // ---- which version of the machine its next process runs, and its present or last one
   detail::ProgramVersion installed = detail::ProgramVersion::kNew;
