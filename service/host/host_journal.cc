@@ -56,11 +56,11 @@ Status HostJournal::OpenIfPostponed() {
                                *postponed_);
   if (!journal) {
     ++postponed_->last_number;  // the failed try may have anchored a generation with its number
-    return unopened_ = journal.error();
+    return journal.error();
   }
   journal_ = *std::move(journal);
   postponed_.reset();
-  return unopened_ = Status::Ok();
+  return Status::Ok();
 }
 
 Journal* HostJournal::opened() const {
@@ -89,9 +89,10 @@ void HostJournal::ReplayAll(JournalShares& shares, const std::vector<std::string
   }
 }
 
-Status HostJournal::Outcome() const {
+Status HostJournal::Outcome() {
+  if (Status begun = OpenIfPostponed(); !begun.ok()) return begun;
   const MutexLock lock(mutex_);
-  if (!journal_) return unopened_;
+  if (!journal_) return Status::Ok();
   if (Status failure = journal_->failure(); !failure.ok()) return failure;
   const Result<std::vector<std::string>> groups = directory_.List();
   if (!groups) return groups.error();

@@ -27,8 +27,9 @@ class HostJournal {
   Status Open(std::function<void(const Status&)> on_failure);
   // Why the first of those could not.
   [[nodiscard]] const Status& unreplayed() const { return unreplayed_; }
-  // When all groups have ended: why the journal has failed, or which directory still needs it.
-  [[nodiscard]] Status Outcome() const;
+  // When all groups have ended: why the journal has failed or still cannot be opened, or which
+  // directory still needs it.
+  [[nodiscard]] Status Outcome();
 
   // ---- from any thread, for a group that is taken and does not run
   // Tries again to open a journal for which there was no room.
@@ -60,9 +61,8 @@ class HostJournal {
   Status unreplayed_;
   std::function<void(const Status&)> on_failure_;
   mutable paxos::detail::Mutex mutex_;
-  // What the journal is to begin with, until it is open, and why the last try has failed.
+  // What the journal is to begin with, until it is open.
   std::optional<storage::detail::JournalContent> postponed_ PAXOS_GUARDED_BY(mutex_);
-  Status unopened_ PAXOS_GUARDED_BY(mutex_);
   std::unique_ptr<storage::detail::Journal> journal_ PAXOS_GUARDED_BY(mutex_);
 };
 

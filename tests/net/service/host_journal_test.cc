@@ -243,6 +243,13 @@ TEST_F(HostJournalTest, AHostThatOpensOnAFullDiskStartsItsGroupsOnceThereIsRoom)
   EXPECT_FALSE(fs::exists(journal_));
 }
 
+TEST_F(HostJournalTest, AHostThatOpensOnAFullDiskEndsWellOnceThereIsRoom) {
+  fs::create_symlink("/dev/full", journal_ / "anchor.new");
+  HostOf('a').Stop();
+  fs::remove(journal_ / "anchor.new");
+  EXPECT_EQ(HostOf('a').Wait(), Status::Ok());
+}
+
 TEST_F(HostJournalTest, SmallFilesReachTheDirectoryAtTheStop) {
   FoundGroup("three", "ab");
   for (const char host : {'a', 'b'}) ASSERT_TRUE(At(host, "three").Call("add").get());
