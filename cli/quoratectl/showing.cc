@@ -274,10 +274,12 @@ std::string WhereLeadersLack(const Survey& survey) {
   const auto lacks_leader = [](const auto& each) { return each.second.leader.empty(); };
   const auto first = std::ranges::find_if(survey.groups, lacks_leader);
   if (first == survey.groups.end()) return "";
-  if (survey.groups.size() == 1) return "there is no leader";
-  return "there is no leader in " +
-         std::to_string(std::ranges::count_if(survey.groups, lacks_leader)) + " of " +
-         Counted(survey.groups.size(), "group") + ", such as " + first->first;
+  const MembersStatus& members = first->second.members;
+  const std::string lack =
+      members.leader == members.node ? "there is no leader that is ready" : "there is no leader";
+  if (survey.groups.size() == 1) return lack;
+  return lack + " in " + std::to_string(std::ranges::count_if(survey.groups, lacks_leader)) +
+         " of " + Counted(survey.groups.size(), "group") + ", such as " + first->first;
 }
 
 // Until a majority is back, no member can be repaired, drained or replaced.
