@@ -79,6 +79,23 @@ AdminClient::Names LightestFirst(const Loads& loads) {
   return hosts;
 }
 
+Status Rooms::Check(const std::string& host) const {
+  const std::uint64_t room = survey_->FindHost(host)->room;
+  if ((taken_.contains(host) ? taken_.at(host) : 0) < room) return Status::Ok();
+  return {ErrorCode::kOverloaded, "host " + host + " has room for " + std::to_string(room) +
+                                      " more groups. Raise its HostOptions::groups_max, or its "
+                                      "limit on file descriptors (ulimit -n)"};
+}
+
+Status Rooms::Check(const std::string& host, const std::string& group) const {
+  return survey_->FindHost(host)->ReplicaOf(group) != nullptr ? Status::Ok() : Check(host);
+}
+
+void Rooms::Take(const std::string& host, const std::string& group) {
+  const HostInfo* const found = host.empty() ? nullptr : survey_->FindHost(host);
+  if (found != nullptr && found->ReplicaOf(group) == nullptr) ++taken_[host];
+}
+
 Result<Placer> Placer::Make(const FleetSurvey& survey, const AdminClient::Names& hosts) {
   Result<Loads> loads = LoadsOf(survey, hosts);
   if (!loads) return loads.error();
@@ -88,7 +105,6 @@ Result<Placer> Placer::Make(const FleetSurvey& survey, const AdminClient::Names&
   return Placer(survey, *std::move(loads));
 }
 
-// What a host has of the name makes way.
 Result<std::vector<MemberInfo>> Placer::Place(const std::string& group, std::size_t replicas,
                                               const AdminClient::Names& preferred) {
   AdminClient::Names hosts = LightestFirst(loads_);
@@ -100,13 +116,9 @@ Result<std::vector<MemberInfo>> Placer::Place(const std::string& group, std::siz
   }
   Status obstacle;
   std::erase_if(hosts, [&](const std::string& name) {
-    const HostInfo& host = *survey_->FindHost(name);
-    if (added_[name] < host.room || host.ReplicaOf(group) != nullptr) return false;
-    obstacle = {ErrorCode::kOverloaded, "host " + name + " has room for " +
-                                            std::to_string(host.room) +
-                                            " more groups. Raise its HostOptions::groups_max, or "
-                                            "its limit on file descriptors (ulimit -n)"};
-    return true;
+    const Status room = rooms_.Check(name, group);
+    if (!room.ok()) obstacle = room;
+    return !room.ok();
   });
   if (hosts.size() < replicas) return obstacle;
   const auto can_take = [&](const std::string& name) {
@@ -118,9 +130,8 @@ Result<std::vector<MemberInfo>> Placer::Place(const std::string& group, std::siz
   for (const std::string& name : hosts) {
     const HostInfo& host = *survey_->FindHost(name);
     founders.push_back(host.self);
-    if (host.ReplicaOf(group) != nullptr) continue;
-    ++loads_.at(name);
-    ++added_[name];
+    if (host.ReplicaOf(group) == nullptr) ++loads_.at(name);
+    rooms_.Take(name, group);
   }
   return founders;
 }

@@ -17,6 +17,23 @@ Result<Loads> LoadsOf(const FleetSurvey& survey, AdminClient::Names hosts);
 AdminClient::Names LightestFirst(const Loads& loads);
 std::optional<ReplicaMove> MoveUnderWay(const FleetSurvey& survey, const std::string& name);
 
+// How many more replicas the hosts can take, while a plan is made.
+class Rooms {
+ public:
+  // `survey` must outlive it.
+  explicit Rooms(const FleetSurvey& survey) : survey_(&survey) {}
+
+  // kOverloaded, with what to do about it.
+  [[nodiscard]] Status Check(const std::string& host) const;
+  // Whether the host can take a replica of that group. What it has of the name makes way.
+  [[nodiscard]] Status Check(const std::string& host, const std::string& group) const;
+  void Take(const std::string& host, const std::string& group);
+
+ private:
+  const FleetSurvey* survey_;
+  std::map<std::string, std::size_t> taken_;  // by host
+};
+
 // Chooses the founders of new groups, among hosts that have room.
 class Placer {
  public:
@@ -29,11 +46,12 @@ class Placer {
                                         const AdminClient::Names& preferred = {});
 
  private:
-  Placer(const FleetSurvey& survey, Loads loads) : survey_(&survey), loads_(std::move(loads)) {}
+  Placer(const FleetSurvey& survey, Loads loads)
+      : survey_(&survey), loads_(std::move(loads)), rooms_(survey) {}
 
   const FleetSurvey* survey_;
   Loads loads_;
-  std::map<std::string, std::size_t> added_;  // by host
+  Rooms rooms_;
 };
 
 }  // namespace paxos::service::detail

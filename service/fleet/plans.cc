@@ -52,11 +52,26 @@ Status CheckHasStarted(const HostInfo& host, const ReplicaInfo* replica, const G
   return {ErrorCode::kUnavailable, replica->group + " is starting on host " + host.self.name};
 }
 
+// The lightest host that lacks the group and has room. Empty if all have the group.
+Result<std::string> TargetFor(const std::string& name, const GroupInfo& group, const Loads& loads,
+                              const Rooms& rooms) {
+  Status room;
+  for (const std::string& target : LightestFirst(loads)) {
+    if (MemberNamed(group.members, target) != nullptr) continue;
+    if (room = rooms.Check(target, name); room.ok()) return target;
+  }
+  if (room.ok()) return std::string();
+  return room.Annotate(name + " cannot move");
+}
+
 std::optional<ReplicaMove> FindEvenerMove(const FleetSurvey& survey, const Loads& loads,
+                                          const Rooms& rooms,
                                           const std::set<std::string>& movable) {
   const HostNames hosts = LightestFirst(loads);
-  if (hosts.empty()) return std::nullopt;
-  const std::string& to = hosts.front();
+  const auto lightest =
+      std::ranges::find_if(hosts, [&](const std::string& host) { return rooms.Check(host).ok(); });
+  if (lightest == hosts.end()) return std::nullopt;
+  const std::string& to = *lightest;
   for (auto from = hosts.rbegin();
        loads.at(*from) > loads.at(to) + 1 && loads.at(*from) == loads.at(hosts.back()); ++from) {
     for (const std::string& name : movable) {
@@ -144,6 +159,8 @@ Result<PlannedMoves> PlanDrain(const FleetSurvey& survey, const std::string& hos
   loads->erase(host);
   const HostInfo* const source = survey.FindHost(host);
   PlannedMoves plan;
+  Rooms rooms(survey);
+  Status lack_of_room;
   for (const auto& [name, group] : survey.groups) {
     const MemberInfo* const member = MemberNamed(group.members, host);
     const bool has_directory = source != nullptr && !source->is_retired &&
@@ -167,10 +184,17 @@ Result<PlannedMoves> PlanDrain(const FleetSurvey& survey, const std::string& hos
       move = *begun;
       continue;
     }
-    for (const std::string& target : LightestFirst(*loads))
-      if (move.to.empty() && MemberNamed(group.members, target) == nullptr) move.to = target;
+    const Result<std::string> target = TargetFor(name, group, *loads, rooms);
+    if (!target) {
+      lack_of_room = target.error();
+      plan.pop_back();
+      continue;
+    }
+    move.to = *target;
     if (!move.to.empty()) ++loads->at(move.to);
+    rooms.Take(move.to, name);
   }
+  if (plan.empty() && !lack_of_room.ok()) return lack_of_room;
   if (const Status drained = CheckIsDrained(survey, host); plan.empty() && !drained.ok())
     return drained;
   return plan;
@@ -194,7 +218,9 @@ Result<PlannedMoves> PlanBalance(const FleetSurvey& survey, const HostNames& hos
     else
       movable.insert(name);
   }
-  while (const auto move = FindEvenerMove(survey, *loads, movable)) {
+  Rooms rooms(survey);
+  while (const auto move = FindEvenerMove(survey, *loads, rooms, movable)) {
+    rooms.Take(move->to, move->group);
     movable.erase(move->group);
     --loads->at(move->from);
     ++loads->at(move->to);

@@ -22,6 +22,8 @@ Status CheckTakesOrders(const FleetSurvey& survey, const std::string& host);
 
 // Each of these has at most one move for a group, so it may take another plan to reach the goal.
 // A move without `to` is for a replica that has no place to pass on, or for which no host is left.
+// No host gets more than it has room for. A drain ends with kOverloaded if that keeps replicas
+// back.
 Result<AdminClient::Moves> PlanMove(const FleetSurvey& survey, const ReplicaMove& move);
 Result<AdminClient::Moves> PlanDrain(const FleetSurvey& survey, const std::string& host,
                                      const AdminClient::Names& to);

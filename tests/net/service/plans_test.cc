@@ -78,6 +78,29 @@ TEST_F(PlansTest, BalancesAndDrainsWithTheFewestMovesWhereverItIsInterrupted) {
   }
 }
 
+TEST_F(PlansTest, GivesNoHostMoreThanItHasRoomFor) {
+  for (std::size_t i = 0; i < 12; ++i) groups_[std::to_string(i)] = "abc";
+  std::size_t room_of_e = 1000;
+  const auto look = [&] {
+    std::vector<HostInfo> hosts = Hosts();
+    hosts[3].room = 2 - hosts[3].replicas.size();
+    hosts[4].room = room_of_e;
+    return detail::SurveyOf(hosts);
+  };
+  Follow([&] { return detail::PlanBalance(look(), {}); });
+  EXPECT_EQ(LoadOf("d"), 2U);
+  EXPECT_GE(LoadOf("e"), 8U);
+
+  for (auto& [group, letters] : groups_) letters = "abc";
+  room_of_e = 0;
+  EXPECT_EQ(detail::PlanDrain(look(), "c", {})->size(), 2U);
+  groups_["0"] = groups_["1"] = "abd";
+  EXPECT_EQ(detail::PlanDrain(look(), "c", {}).error().code(), ErrorCode::kOverloaded);
+  room_of_e = 1000;
+  EXPECT_EQ(Follow([&] { return detail::PlanDrain(look(), "c", {}); }), 10U);
+  EXPECT_EQ(LoadOf("e"), 10U);
+}
+
 TEST_F(PlansTest, GoesOnWithAMoveThatIsUnderWay) {
   groups_["0"] = "abce";
   std::vector<HostInfo> hosts = Hosts();
