@@ -9,6 +9,8 @@ namespace paxos::service::detail {
 namespace {
 
 constexpr const char* kBackupListSeal = "groups.list";
+// A register, and the names of its groups once more.
+constexpr std::size_t kBackupListBytesMax = 3 * kRegisterBytesMax;
 
 }  // namespace
 
@@ -19,6 +21,8 @@ std::string BackupPlace::FileOf(const std::string& group) const {
 }
 
 Result<BackupList> ParseBackupList(std::string_view sealed) {
+  if (sealed.size() > kBackupListBytesMax)
+    return Status(ErrorCode::kDamaged, "it is larger than any list of groups");
   Result<BackupList> list = storage::Unseal<BackupList>(kBackupListSeal, sealed);
   if (!list) return list;
   const Status checked = list->known.Validate();
@@ -26,7 +30,8 @@ Result<BackupList> ParseBackupList(std::string_view sealed) {
 }
 
 Result<BackupList> ReadBackupList(const BackupPlace& place) {
-  const Result<std::string> sealed = storage::ReadFile(place.ListPath());
+  auto file = storage::FileReader::Open(place.ListPath());
+  const auto sealed = file ? file->ReadAt(0, kBackupListBytesMax + 1) : file.error();
   if (!sealed && sealed.error().code() == ErrorCode::kNotFound) return BackupList{};
   if (!sealed) return sealed.error();
   Result<BackupList> list = ParseBackupList(*sealed);

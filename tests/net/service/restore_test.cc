@@ -192,6 +192,8 @@ TEST_F(RestoreTest, ARestoreThatWasInterruptedKeepsItsFounders) {
   ASSERT_TRUE(Tell('a', {"one", detail::SendBackup{1, 0, *storage::ReadFile(file), true}}));
   ASSERT_TRUE(Tell('a', {"one", found}));
   EXPECT_TRUE(Says(MessageOf(Admin()->Create({"one"}, {.replicas = 2})), "was interrupted"));
+  fs::resize_file(Backups() + "/groups.list", std::uintmax_t{1} << 40);
+  EXPECT_TRUE(Says(MessageOf(Admin()->Restore({Backups()})), "larger than any list"));
   ASSERT_TRUE(fs::remove(Backups() + "/groups.list"));
   EXPECT_EQ(Admin()->Restore({Backups()}).value_or(Names{}), Names{"one"});
   EXPECT_EQ(Admin()->TakeSurvey()->groups.at("one").instance.epoch, 7U);
