@@ -76,9 +76,9 @@ struct HostOptions {
 
   // Groups run on the host's `reactors`. The first two pools take over from a reactor what is slow,
   // and everything while that reactor is held up. A group uses one thread of a pool at a time, or
-  // two loop threads. While slow callbacks or state machines occupy their pool, it gets further
-  // threads. The other two do not grow, and one thread writes all of LevelDB's tables, and one all
-  // small files.
+  // two loop threads. While callbacks or state machines that block occupy their pool, it gets
+  // further threads, and for those that compute, up to one for each core (see `reactors`). The
+  // other two do not grow, and one thread writes all of LevelDB's tables, and one all small files.
   std::size_t loop_threads = 3;        // the protocol, and callbacks
   std::size_t machine_threads = 3;     // state machines
   std::size_t disk_threads = 4;        // writes and syncs of logs

@@ -1,6 +1,9 @@
 #include "storage/worker.h"
 
+#include <pthread.h>
+
 #include <algorithm>
+#include <ctime>
 #include <system_error>
 
 namespace paxos::storage {
@@ -73,19 +76,32 @@ void ThreadPool::Do(std::function<void()> work) {
   more_.notify_one();
 }
 
+bool ThreadPool::Thread::IsStuck() {
+  clockid_t clock{};
+  timespec time{};
+  if (::pthread_getcpuclockid(thread.native_handle(), &clock) == 0) ::clock_gettime(clock, &time);
+  const Clock::duration total =
+      std::chrono::seconds{time.tv_sec} + std::chrono::nanoseconds{time.tv_nsec};
+  const Clock::duration lately = total - std::exchange(cpu_time, total);
+  computed = std::exchange(is_measured, true) ? computed + lately : Clock::duration{};
+  return lately < std::chrono::milliseconds{1} || computed >= std::chrono::seconds{1};
+}
+
 // Each long piece brings two threads, so that a quick piece soon passes a whole round of long ones.
-void ThreadPool::MakeUpForLongWork() {
+void ThreadPool::MakeUpForLongWork(std::size_t cores) {
   constexpr std::chrono::milliseconds kLong{50};
   std::list<Thread> joined;  // after the lock is released
   const MutexLock lock(mutex_);
   joined.swap(retired_);
   const Clock::time_point long_ago = Clock::now() - kLong;
   std::size_t demand = ready_.size();
-  wanted_ = size_;
-  for (const Thread& each : threads_) {
+  std::size_t stuck = 0;
+  std::size_t computing = 0;
+  for (Thread& each : threads_) {
     if (each.busy_since != Clock::time_point::max()) ++demand;
-    if (each.busy_since <= long_ago) wanted_ += 2;
+    if (each.busy_since <= long_ago) ++(each.IsStuck() ? stuck : computing);
   }
+  wanted_ = std::clamp(cores, size_, size_ + 2 * computing) + 2 * stuck;
   if (threads_.size() > wanted_) more_.notify_all();
   if (std::exchange(has_done_loose_, false)) return;
   try {
@@ -142,6 +158,7 @@ void ThreadPool::RunNext(std::unique_lock<std::mutex>& lock, Thread& self) {
   waiting.pop_front();
   if (worker != nullptr) worker->is_working_ = true;
   self.busy_since = Clock::now();
+  self.is_measured = false;
   lock.unlock();
   work();
   work = nullptr;  // what it holds may take long to end, too

@@ -39,17 +39,24 @@ class ThreadPool {
   // From any thread: a piece that needs no order, and so no worker.
   void Do(std::function<void()> work);
 
-  // From any thread, now and then. Nobody knows beforehand which piece will be long. So if long
-  // pieces have kept other work waiting, the pool gets more threads, until a later call finds them
-  // unneeded. It never starts more than one for each worker or piece. While pieces without a worker
-  // get done, it starts none: those only look long on crowded cores, where threads would not help.
-  void MakeUpForLongWork();
+  // From any thread, ten times a second. Nobody knows beforehand which piece will be long. So if
+  // long pieces have kept other work waiting, the pool gets more threads, until a later call finds
+  // them unneeded. For pieces that compute it grows only up to `cores`, since more threads would
+  // just starve the rest of the process. It never starts more than one for each worker or piece.
+  // While pieces without a worker get done, it starts none.
+  void MakeUpForLongWork(std::size_t cores);
 
  private:
   friend Worker;
   using Clock = std::chrono::steady_clock;
   struct Thread {
+    // For a long piece: it waits, or has computed for so long that it may never end.
+    bool IsStuck();
+
     Clock::time_point busy_since = Clock::time_point::max();
+    Clock::duration cpu_time{};  // at the last IsStuck
+    Clock::duration computed{};  // by this piece, as far as IsStuck has seen
+    bool is_measured = false;    // this piece
     std::jthread thread{};
   };
 

@@ -154,7 +154,8 @@ void ApplyScheduler::NoteMachine() {
 
 void ApplyScheduler::GiveUpMachine() {
   foreseen_ = node_.applied();
-  slice_.since = now_;
+  stalls_since_ = slice_.since = now_;
+  is_queued_.store(excuses_waits_, std::memory_order_relaxed);
   is_busy_ = true;
 }
 
@@ -173,6 +174,7 @@ void ApplyScheduler::OnThreadBack() {
 
 // The only function that may run beside the loop.
 void ApplyScheduler::RunSlice() noexcept {
+  is_queued_.store(false, std::memory_order_relaxed);
   const auto is_over = [this] { return is_over_(slice_.since); };
   try {
     if (slice_.answers_questions) return questions_.Work(is_over);
@@ -205,7 +207,8 @@ void ApplyScheduler::Watch() {
   if (now_ < next_notice_) return;
   next_notice_ = now_ + kBetweenNotices;
   TellWhoWaits();
-  if (is_busy_ && now_ - slice_.since >= stall_max_ && calls_.IsLeading()) HandOver();
+  if (is_queued_.load(std::memory_order_relaxed)) stalls_since_ = now_;
+  if (is_busy_ && now_ - stalls_since_ >= stall_max_ && calls_.IsLeading()) HandOver();
 }
 
 // It is refused while the other machines lag too, as they do if a command is what takes long. A

@@ -10,6 +10,7 @@
 // of questions alternate. A restore runs on the loop, between slices.
 #pragma once
 
+#include <atomic>
 #include <exception>
 #include <functional>
 #include <optional>
@@ -56,6 +57,8 @@ class ApplyScheduler final : private MachineOwner {
   void Start(std::function<bool(Instant begun)> is_over);
   // Without an executor, slices run inside Drain.
   void RunOn(Executor executor) { executor_ = std::move(executor); }
+  // The executor serves other machines too, so the wait for it is no stall of this one.
+  void ExcuseWaits() { excuses_waits_ = true; }
   // Before Start. Each question counts with `ballast` more bytes, so that a few reach the bounds.
   void ObserveBy(QuestionObserver& observer, std::size_t ballast);
 
@@ -154,6 +157,9 @@ class ApplyScheduler final : private MachineOwner {
   Instant now_{};
   bool is_busy_ = false;
   bool is_away_ = false;  // it is busy without a slice
+  bool excuses_waits_ = false;
+  std::atomic<bool> is_queued_ = false;  // the slice waits, and is excused
+  Instant stalls_since_{};
   Slice slice_;
   std::size_t taken_ = 0;  // how many of the slice's results the node has taken in
   Questions questions_;

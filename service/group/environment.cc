@@ -8,7 +8,8 @@
 namespace paxos::service::detail {
 
 Environment::Environment(const Sizes& sizes)
-    : loops_(sizes.loops, "q-loop"),
+    : cores_(sizes.cores),
+      loops_(sizes.loops, "q-loop"),
       machines_(sizes.machines, "q-machine"),
       disks_(sizes.disks, "q-log"),
       background_(sizes.background, "q-background") {

@@ -21,6 +21,7 @@ class Environment {
     std::size_t machines = 0;  // for slices likewise
     std::size_t disks = 1;
     std::size_t background = 1;
+    std::size_t cores = 1;  // up to which the first two pools grow for work that computes
   };
   // A group's place on a reactor, which is free again when the last copy goes. It must not outlive
   // the environment.
@@ -47,6 +48,7 @@ class Environment {
  private:
   Place MakeReactorWith(Duration patience);
 
+  const std::size_t cores_;
   storage::detail::ThreadPool loops_;
   storage::detail::ThreadPool machines_;
   storage::detail::ThreadPool disks_;
@@ -56,8 +58,8 @@ class Environment {
   storage::detail::ThreadPool small_files_{1, "q-files"};
   // It also sees that groups with quick machines and callbacks always find a thread.
   HangWatcher watchers_{[this] {
-    loops_.MakeUpForLongWork();
-    machines_.MakeUpForLongWork();
+    loops_.MakeUpForLongWork(cores_);
+    machines_.MakeUpForLongWork(cores_);
   }};
 };
 

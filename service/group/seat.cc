@@ -134,8 +134,10 @@ void Seat::Drive(const LaunchOptions& options) {
     own_reactor_ ? scheduler.RunOn(std::bind_front(&Seat::RunPinned, this))
                  : scheduler.RunOn(std::bind_front(&net::Runtime::RunErrandThen, &runtime));
   }
-  if (!own_reactor_)
+  if (!own_reactor_) {
+    scheduler.ExcuseWaits();
     return tenant->SetErrandPool(std::bind_front(&storage::Worker::Do, &machine_worker_));
+  }
   runtime.BeginTurnsWith([this, &scheduler] {
     if (IsOnPinnedThread() || !scheduler.TryAccess()) return;
     scheduler.OnThreadAway(net::Now());

@@ -77,7 +77,8 @@ detail::Environment::Sizes SizesOf(const HostOptions& options) {
           .loops = options.loop_threads,
           .machines = options.machine_threads,
           .disks = options.disk_threads,
-          .background = options.background_threads};
+          .background = options.background_threads,
+          .cores = options.reactors > 0 ? options.reactors : UsableCores()};
 }
 
 Status AboutGroup(const std::string& group, const Status& status) {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <ctime>
 #include <future>
 #include <numeric>
 #include <string>
@@ -57,6 +58,39 @@ TEST(PooledWorkerTest, ItsLastAlarmRingsWhileAnotherWorkerHangs) {
   const std::promise<void> release = Block(hung);
   other.DoAfter(std::chrono::milliseconds{1}, [&] { rung.set_value(2); });
   EXPECT_EQ(rung.get_future().get(), 2);
+}
+
+void ComputeFor(std::chrono::nanoseconds cpu_time) {
+  for (timespec used{}; used.tv_sec == 0 && used.tv_nsec < cpu_time.count();)
+    ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+}
+
+TEST(PooledWorkerTest, APoolGrowsForWorkThatBlocksAndOnlyUpToTheCoresForWorkThatComputes) {
+  for (const std::size_t cores : {1U, 2U}) {
+    std::promise<void> computed;
+    std::promise<void> passed;
+    detail::ThreadPool pool(1);
+    Worker slow(&pool);
+    Worker quick(&pool);
+    std::promise<void> release;
+    slow.Do([&computed, gate = release.get_future().share()] {
+      ComputeFor(std::chrono::milliseconds{100});
+      computed.set_value();
+      gate.wait();
+    });
+    quick.Do([&] { passed.set_value(); });
+    computed.get_future().wait();
+    const std::future<void> has_passed = passed.get_future();
+    const auto comes = [&] {
+      return has_passed.wait_for(std::chrono::milliseconds{100}) == std::future_status::ready;
+    };
+    pool.MakeUpForLongWork(cores);
+    if (cores == 1) {
+      EXPECT_FALSE(comes());
+      while (!comes()) pool.MakeUpForLongWork(cores);
+    }
+    has_passed.wait();
+  }
 }
 
 }  // namespace

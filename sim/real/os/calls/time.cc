@@ -20,6 +20,7 @@ Duration MonotonicTime() {
 
 Duration ReadClock(clockid_t clock) {
   kernel().scheduler.Spend();
+  if (clock < 0) return {};  // the CPU time of a thread: computing takes none
   const bool is_of_the_day = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
   return MonotonicTime() + (is_of_the_day ? CallingMachine().epoch : Duration{});
 }
