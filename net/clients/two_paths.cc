@@ -6,6 +6,11 @@
 namespace paxos::net::detail {
 namespace {
 
+// Doubled after each try, since the server may never be in reach, or lose each race against the
+// relay.
+constexpr Duration kBetweenDirectTriesMin = std::chrono::seconds{1};
+constexpr Duration kBetweenDirectTriesMax = std::chrono::minutes{1};
+
 // A relay needs more round trips too, so it wins only if the direct path is broken. Where servers
 // are far or crowded, the last connection has taken long, and the next direct one will as well.
 Duration HeadStartAfter(Duration connect_time) {
@@ -38,6 +43,21 @@ void TwoPaths::Close() {
   relayed_.connection.Close();
   EndRelay();
   direct_failure_.reset();
+  detour_timer_.Cancel();
+}
+
+void TwoPaths::TryDirectLater() {
+  between_tries_ = std::clamp(2 * between_tries_, kBetweenDirectTriesMin, kBetweenDirectTriesMax);
+  detour_timer_.SetAfter(between_tries_, [this] {
+    ClientProtocol protocol = access_.protocol_at(endpoint_);
+    protocol.redial_after = {};
+    direct_.connection.Open(endpoint_, protocol);
+  });
+}
+
+void TwoPaths::EndDetour() {
+  Close();
+  events_.OnClosed({ErrorCode::kUnavailable, "the relay is no longer needed"});
 }
 
 void TwoPaths::EndRelay() {
@@ -70,9 +90,17 @@ void TwoPaths::OnRelaying(const Result<RelayDial::Socket>& socket) {
 }
 
 Status TwoPaths::Path::OnConnected(Connection& made, const Hello& theirs) {
+  if (this == &paths.direct_ && paths.is_relayed()) {
+    paths.detour_timer_.SetAfter(Duration{}, [&owner = paths] { owner.EndDetour(); });
+    return {ErrorCode::kUnavailable, "it was only tried"};
+  }
   if (Status admitted = paths.access_.LogIn(made, theirs); !admitted.ok()) return admitted;
   (this == &paths.direct_ ? paths.relayed_ : paths.direct_).connection.Close();
   paths.EndRelay();
+  if (this == &paths.relayed_)
+    paths.TryDirectLater();
+  else
+    paths.between_tries_ = {};
   paths.connect_time_ = Now() - began - connection.lost_time();
   const Status taken = paths.events_.OnConnected(made, theirs);
   if (!taken.ok()) paths.direct_failure_ = taken;
@@ -82,6 +110,7 @@ Status TwoPaths::Path::OnConnected(Connection& made, const Hello& theirs) {
 // A server that has answered with a refusal would refuse a relayed client too.
 void TwoPaths::OnFailed(const Path& path, const Status& why) {
   const bool is_direct = &path == &direct_;
+  if (is_direct && is_relayed()) return detour_timer_.is_set() ? void() : TryDirectLater();
   const bool is_unreachable =
       why.code() == ErrorCode::kUnavailable || why.code() == ErrorCode::kTimeout;
   if (is_direct) direct_failure_ = why;

@@ -1,6 +1,7 @@
 // A client's connection to one server at a time, as a ServerConnection is. But if the server is not
 // reached in a moment, a second attempt goes through a server that relays (relays.h). The attempt
-// that is greeted first is taken, and lasts until the connection ends.
+// that is greeted first is taken. A relayed connection costs two servers a socket each, so it ends
+// once the server can be reached directly again, and its owner connects anew.
 #pragma once
 
 #include <array>
@@ -42,13 +43,18 @@ class TwoPaths {
     Status OnConnected(Connection& made, const Hello& theirs) override;
     Status OnFrame(const Frame& frame) override { return paths.events_.OnFrame(frame); }
     void OnNotConnected(const Status& why) override { paths.OnFailed(*this, why); }
-    void OnClosed(const Status& why) override { paths.events_.OnClosed(why); }
+    void OnClosed(const Status& why) override {
+      paths.Close();
+      paths.events_.OnClosed(why);
+    }
 
     TwoPaths& paths;
     ServerConnection connection;
     Instant began{};
   };
 
+  void TryDirectLater();
+  void EndDetour();
   void AskRelay();
   void OnRelaying(const Result<RelayDial::Socket>& socket);
   void EndRelay();
@@ -66,6 +72,8 @@ class TwoPaths {
   bool has_asked_relay_ = false;
   Duration connect_time_{};
   std::optional<Status> direct_failure_;
+  Timer detour_timer_{runtime_};  // while it is relayed
+  Duration between_tries_{};
 };
 
 }  // namespace paxos::net::detail

@@ -71,6 +71,7 @@ class AscendingMap {
   [[nodiscard]] Iterator begin() const { return {this, first_}; }
   [[nodiscard]] Iterator end() const { return {this, places_.size()}; }
   [[nodiscard]] std::size_t size() const { return size_; }
+  [[nodiscard]] bool empty() const { return size_ == 0; }
   [[nodiscard]] bool contains(Key key) const { return find(key) != end(); }
 
   [[nodiscard]] Iterator find(Key key) const {

@@ -228,6 +228,7 @@ void Caller::Close(std::function<void()> then) {
 
 Instant Caller::OnTurn(Instant now) {
   answered_at_.reset();
+  if (const Instant until = RestsUntil(); now < until) return until;
   AskWhatIsDue(now);
   if (guard_.has_error() && !is_closed_) EndAll(now);
   calls_.AdvanceAndSend(now, [this](RequestId id, const auto& body) {
@@ -246,6 +247,14 @@ Instant Caller::OnTurn(Instant now) {
   const Instant watch = connection_.EndTurn(now);
   return std::min({watch, calls_.next_wakeup(), delayed_.empty() ? kNever : delayed_.begin()->first,
                    give_ups_.empty() ? kNever : give_ups_.least()->first});
+}
+
+// Its group may be deleted, or down for days. While nobody waits for it, it looks just often enough
+// to keep a session that has outlived that. The session has been in jeopardy for long.
+Instant Caller::RestsUntil() const {
+  const bool rests = attempts_ > 0 && attempted_at_ - searches_since_ > options_.session_ttl &&
+                     awaited_.empty() && delayed_.empty() && !calls_.link().IsCurrent(link_);
+  return rests ? attempted_at_ + options_.session_ttl / 10 : Instant::min();
 }
 
 void Caller::AskWhatIsDue(Instant now) {
@@ -308,6 +317,8 @@ void Caller::Connect(const paxos::Connect& wish) {
   endpoint_ = wish.endpoint;
   Disconnect();
   errors_.OnConnecting(wish);
+  attempted_at_ = net::Now();
+  if (attempts_ == 0) searches_since_ = attempted_at_;
   // All of the group's servers may have moved while this client was not connected.
   if (++attempts_ % kAttemptsBeforeSearch == 0 && SearchesAllHosts())
     calls_.SetServers(options_.shared->WithSomeHosts(servers_));

@@ -108,6 +108,7 @@ class Caller final : private net::TurnHandler {
   void GiveUpBy(CallId call, Awaited& awaited, Instant when);
   void GiveUpWhatIsDue(Instant now, std::vector<EndedCall>& ended);
   void AskWhatIsDue(Instant now);
+  [[nodiscard]] Instant RestsUntil() const;
   void LearnServers();
   [[nodiscard]] bool SearchesAllHosts() const {
     return options_.shared != nullptr && near_port() == nullptr && learns_servers_;
@@ -137,6 +138,8 @@ class Caller final : private net::TurnHandler {
   bool learns_servers_ = true;
   LinkId link_{};
   std::uint32_t attempts_ = 0;  // since a server has accepted this client
+  Instant searches_since_{};    // the first of them
+  Instant attempted_at_{};
   std::string endpoint_;
   detail::CallErrors errors_;
   std::string home_;

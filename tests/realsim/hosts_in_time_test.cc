@@ -252,6 +252,40 @@ TEST(HostsInTimeTest, AGroupsClientThatCannotReachALeaderIsRelayed) {
   });
 }
 
+TEST(HostsInTimeTest, ARelayEndsWithTheCut) {
+  ForSomeSeeds([](Fleet& fleet) {
+    const Machine& leader = *fleet.machines[fleet.leader[0]];
+    ++kernel().network.LinkOf(leader, fleet.client()).cuts;
+    fleet.CommitInAll(1500ms);
+    Pass(5s);
+    --kernel().network.LinkOf(leader, fleet.client()).cuts;
+    Pass(15s);
+    const Link& direct = kernel().network.LinkOf(fleet.client(), leader);
+    const std::uint64_t before = direct.bytes;
+    fleet.call_bytes[0] = 50'000;
+    fleet.CommitInAll(kTransit);
+    PAXOS_CHECK("FLEET", direct.bytes - before > fleet.call_bytes[0], direct.bytes - before);
+  });
+}
+
+TEST(HostsInTimeTest, AnIdleClientSeldomLooksForAGroupThatIsGone) {
+  Direct([] {
+    Fleet& fleet = *new Fleet;
+    const auto bytes_in = [&](Duration span) {
+      const Link& link = kernel().network.LinkOf(fleet.client(), fleet.Other());
+      const std::uint64_t before = link.bytes;
+      Pass(span);
+      return link.bytes - before;
+    };
+    fleet.stops_groups = true;
+    const std::uint64_t at_first = bytes_in(30s);
+    Pass(10s);
+    const std::uint64_t later = bytes_in(30s);
+    PAXOS_CHECK("FLEET", 2 * later < at_first, later, at_first);
+    return std::string();
+  });
+}
+
 // Its host goes on answering pings.
 TEST(HostsInTimeTest, AHungLeaderIsReplacedOnceItsHeartbeatIsLate) {
   ForSomeSeeds([](Fleet& fleet) {
