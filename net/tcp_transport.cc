@@ -33,6 +33,8 @@ TcpTransport::TcpTransport(Runtime& runtime, const TcpTransportOptions& options,
       outbox_(runtime, options_, table_, stats_),
       pings_(runtime, table_, hellos_, parts.silence_max),
       arrivals_(runtime, options.greeting_time_max, *this) {
+  if (parts_.trunks != nullptr)
+    fetches_.emplace(runtime, table_, std::bind_front(&TcpTransport::Deliver, this));
   if (options_.seed == 0) options_.seed = DrawFromSystem();
   if (options_.start_nonce == 0) options_.start_nonce = Mix(options_.seed, 0);
   if (parts_.serial)
@@ -91,11 +93,23 @@ void TcpTransport::Send(Envelope envelope) {
   outbox_.Send(envelope);
 }
 
+// A peer without a link must not count for the quorum that has room.
+bool TcpTransport::HasRoom(NodeId to, std::size_t bytes) {
+  if (parts_.trunks == nullptr) return true;
+  if (detail::Channel* const channel = table_.ChannelTo(to)) return channel->HasRoom(bytes);
+  const auto peer = table_.peers.find(to);
+  return peer != table_.peers.end() && peer->second.link != nullptr;
+}
+
 void TcpTransport::OnEnvelope(const Envelope& envelope) {
   ++stats_.frames_received;
   if (!installation_.Admits(envelope)) return;  // [N3]
   hellos_.NoteSerial(envelope.from, envelope.durable);
   outbox_.OnReceived(envelope);
+  if (!fetches_ || !fetches_->Hold(envelope)) Deliver(envelope);
+}
+
+void TcpTransport::Deliver(const Envelope& envelope) const {
   if (installation_.MayWitness(envelope.from)) return table_.events->OnEnvelope(envelope);
   table_.events->OnEnvelope({envelope.from, envelope.to, PersistSeq{}, envelope.message});
 }
@@ -292,6 +306,7 @@ void TcpTransport::OnOwnInstance() {
 }
 
 void TcpTransport::LinkDown(NodeId id) {
+  if (fetches_) fetches_->OnLinkDown(id);
   if (std::exchange(table_.peers.at(id).is_up, false)) table_.events->OnLinkDown(id);
 }
 

@@ -23,6 +23,7 @@
 #include "net/loop/address.h"
 #include "net/peers/arrivals.h"
 #include "net/peers/dialer.h"
+#include "net/peers/held_fetches.h"
 #include "net/peers/hello_checks.h"
 #include "net/peers/link.h"
 #include "net/peers/link_pings.h"
@@ -202,6 +203,7 @@ class TcpTransport final : public Transport,
   Status Start(PeerEvents& events);
 
   void Send(Envelope envelope) override;
+  [[nodiscard]] bool HasRoom(NodeId to, std::size_t bytes) override;
 
   // Where peers reach this node; with the port that was given, if 0 was asked for. After Start.
   [[nodiscard]] const Address& address() const { return options_.listen; }
@@ -253,6 +255,7 @@ class TcpTransport final : public Transport,
 
   [[nodiscard]] PeerDialerOptions MakeDialerOptions() const;
   [[nodiscard]] ConnectionOptions MakeConnectionOptions() const;
+  void Deliver(const Envelope& envelope) const;
   void Link(NodeId id, std::unique_ptr<Connection> connection);
   void LinkDown(NodeId id);
   [[nodiscard]] bool IsOvertaken(const Connection& connection, const Hello& theirs) const;
@@ -276,6 +279,7 @@ class TcpTransport final : public Transport,
   detail::Refusals refusals_;
   detail::Outbox outbox_;
   detail::LinkPings pings_;
+  std::optional<detail::HeldFetches> fetches_;  // on trunks
   Arrivals arrivals_;
   std::unique_ptr<Listener> listener_;
 };

@@ -309,7 +309,8 @@ Output Node::TakeOutput() {
   OpenGate();
   DeliverToSelf();
   if (replica_->IsHealing()) ReplayWhileHealing();
-  Output output = replica_->TakeOutput();
+  Output output = replica_->TakeOutput(
+      [this](NodeId to, std::size_t bytes) { return transport_.HasRoom(to, bytes); });
   StopIfAstray(output);
   StoreDifference();
   StopIfDatabaseFailed();

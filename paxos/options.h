@@ -172,7 +172,8 @@ struct ReplicaOptions {
   // Chosen commands wait in a backlog until they are applied. Once the oldest has waited so long,
   // on the leader or on followers that its quorum needs, users' commands are refused (kOverloaded).
   // What gives back, and duties, still get through (Urgency). Users' commands are also refused if
-  // they would wait so long for a full link, and large ones at half of that.
+  // they would wait so long for a full link, and large ones at half of that, or once they have
+  // waited so long for room on a host's trunks.
   Duration backlog_wait_max = milliseconds{1000};
   // From half of this on, users' commands and reads are refused. A full node does not vote.
   std::uint64_t backlog_bytes_max = std::uint64_t{64} << 20;

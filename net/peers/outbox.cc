@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "net/tcp_transport.h"
+#include "net/trunk/channel.h"
 
 namespace paxos::net::detail {
 namespace {
@@ -13,6 +14,16 @@ namespace {
 constexpr std::size_t kHeldBytesMax = 256 * 1024;
 // Their timer also releases Accepts, which it should seldom do before their own timer.
 constexpr int kSpareDelaysOfACheck = 4;
+
+// False: it is dropped. Only a quorum has had to have room for an Accept.
+bool TakeRoom(Channel& channel, const Message& message) {
+  const auto* const accept = std::get_if<Accept>(&message);
+  if (accept != nullptr && channel.IsOverfull(EncodedSizeBound(*accept->entry))) return false;
+  if (accept != nullptr || std::holds_alternative<ChosenRange>(message) ||
+      std::holds_alternative<SnapshotPart>(message))
+    channel.TakeRoom();
+  return true;
+}
 
 }  // namespace
 
@@ -33,6 +44,9 @@ void Outbox::Send(const Envelope& envelope) {
     return;
   }
   PeerLink& link = *peer->second.link;
+  if (Channel* const channel = link.connection().channel();
+      channel != nullptr && !TakeRoom(*channel, envelope.message))
+    return Count(false);
   if (HoldAccept(link, envelope) || HoldReplyCheck(link, envelope)) return;
   SendHeld(link);
   const auto payload = [&](std::string* out) { encoder_.Append(envelope, out); };

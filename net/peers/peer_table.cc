@@ -18,4 +18,10 @@ std::vector<NodeId> PeerTable::Guests() const {
 
 bool PeerTable::MembersMayChange() const { return events->Understood().core >= kMembersLevel; }
 
+Channel* PeerTable::ChannelTo(NodeId id) const {
+  const auto peer = peers.find(id);
+  if (peer == peers.end() || peer->second.link == nullptr) return nullptr;
+  return peer->second.link->connection().channel();
+}
+
 }  // namespace paxos::net::detail

@@ -44,6 +44,8 @@ struct PeerTable {
   [[nodiscard]] bool IsListed(NodeId id) const;
   [[nodiscard]] std::vector<NodeId> Guests() const;
   [[nodiscard]] bool MembersMayChange() const;
+  // Null unless it has a link on a trunk.
+  [[nodiscard]] Channel* ChannelTo(NodeId id) const;
 
   PeerEvents* events = nullptr;  // from the start on
   std::uint64_t version = 0;     // of the roster

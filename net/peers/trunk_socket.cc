@@ -1,5 +1,6 @@
 #include "net/peers/trunk_socket.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "net/streams/socket_stream.h"
@@ -13,6 +14,8 @@ constexpr std::int64_t kTicksOfMissedPings = 5;
 // With the default silence, a probe leaves each second, and its answer is late after 2 s.
 constexpr int kProbesPerSilence = 10;
 constexpr int kLateAnswersPerSilence = 5;
+// Longer than a queue takes to drain. Each change wakes all groups.
+constexpr Duration kCrowdedAfterMark = std::chrono::seconds{3};
 constexpr Duration kTrunkUnusedMax = std::chrono::seconds{30};
 // What waits in the kernel is ahead of every heartbeat.
 constexpr int kUnsentBytesMax = 128 << 10;
@@ -93,7 +96,10 @@ void TrunkSocket::Begin(std::unique_ptr<Connection> connection) {
 TrunkSocket::Sending TrunkSocket::Send() {
   for (int frames = 0; connection_->is_open() && trunk_->has_output(); ++frames) {
     connection_->socket().Flush();  // the frame before
-    if (connection_->queued_bytes() > 0) return Sending::kAwaitsSocket;
+    if (connection_->queued_bytes() > 0) {
+      was_full_ = true;
+      return Sending::kAwaitsSocket;
+    }
     if (frames == kFramesPerTurnMax) return Sending::kHasMore;
     SendFrame();
     has_sent_ = true;
@@ -102,14 +108,25 @@ TrunkSocket::Sending TrunkSocket::Send() {
 }
 
 void TrunkSocket::SendFrame() {
-  connection_->Send(FrameType::kPeerMessage, 0,
-                    [this](std::string* out) { trunk_->TakeFrame(out); });
+  connection_->Send(FrameType::kPeerMessage, 0, [this](std::string* out) {
+    if (trunk_->TakeFrame(out, std::exchange(was_full_, false))) crowded_for_ = kCrowdedAfterMark;
+  });
+  TellPings();
+}
+
+void TrunkSocket::TellPings() {
+  Pings pings = crowded_for_ > Duration{} ? Pings::kCrowded : Pings::kHeard;
+  if (silent_ticks_ >= kTicksOfMissedPings) pings = Pings::kMissed;
+  if (std::exchange(told_, pings) != pings) trunk_->OnPings(pings);
 }
 
 Status TrunkSocket::OnFrame(Connection& /*connection*/, const Frame& frame) {
-  if (std::exchange(silent_ticks_, 0) >= kTicksOfMissedPings) trunk_->OnPings(Pings::kHeard);
   std::vector<Multiplexer::News> opened;
   if (Status taken = trunk_->OnFrame(frame.payload, &opened); !taken.ok()) return taken;
+  if (std::erase_if(opened, [](const auto& each) { return each.channel == kCrowdMark; }) > 0)
+    crowded_for_ = kCrowdedAfterMark;
+  silent_ticks_ = 0;
+  TellPings();
   const bool is_outdated = !opened.empty() && connection_->socket().IsTlsOutdated();
   for (const auto& [id, cluster] : opened) {
     const auto channel = std::make_shared<ChannelHandle>(trunk_, id);
@@ -123,7 +140,11 @@ void TrunkSocket::OnTick(Duration between_ticks) {
   trunk_->SetHostStarting(dial_ != nullptr && dial_->FindsStarting());
   if (connection_ == nullptr) return;
   if (!std::exchange(has_sent_, false) && connection_->queued_bytes() == 0) SendFrame();
-  if (++silent_ticks_ == kTicksOfMissedPings) trunk_->OnPings(Pings::kMissed);
+  trunk_->OnTick();
+  const std::uint64_t received = connection_->received_bytes();
+  silent_ticks_ = std::exchange(received_bytes_, received) == received ? silent_ticks_ + 1 : 1;
+  crowded_for_ -= std::min(crowded_for_, between_ticks);
+  TellPings();
   if (silence_.OnTick(*connection_, between_ticks) >= silence_max_)
     connection_->Close({ErrorCode::kTimeout, "the pings on the trunk have stopped"});
   if (routes_ != nullptr) return;

@@ -54,6 +54,7 @@ class TrunkSocket final : private DialEvents, private ConnectionHandler {
   void BeginDial();
   void Begin(std::unique_ptr<Connection> connection);
   void SendFrame();
+  void TellPings();
   void AwaitAnswer(Duration between_ticks);
   void OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) override;
   void OnDialFailed(DialFailure how, const Status& why) override;
@@ -76,7 +77,11 @@ class TrunkSocket final : private DialEvents, private ConnectionHandler {
   Silence silence_;
   Probe probe_;
   Duration dialing_for_{};
-  std::int64_t silent_ticks_ = 0;  // since the last whole frame
+  bool was_full_ = false;  // since the last frame
+  Duration crowded_for_{};
+  std::uint64_t received_bytes_ = 0;  // at the last tick
+  std::int64_t silent_ticks_ = 0;
+  Pings told_ = Pings::kHeard;
   std::int64_t unused_ticks_ = 0;
 };
 

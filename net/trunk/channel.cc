@@ -28,6 +28,11 @@ void Channel::Read() {
   if (is_paused_) return;
   const auto self = shared_from_this();
   ChannelHandle::Input input = handle_->Read();
+  if (input.has_grant) {
+    has_grant_ = true;
+    wants_room_ = false;
+    runtime_.FlushAtTurnEnd(self);
+  }
   if (other_.remote.empty()) other_ = handle_->other_side();
   if (std::exchange(pings_, input.pings) != input.pings && on_pings_) on_pings_(pings_);
   if (is_open() && !input.bytes.empty()) handler_->OnBytes(input.bytes);
@@ -37,6 +42,17 @@ void Channel::Read() {
 void Channel::ResumeReading() {
   is_paused_ = false;
   bell_->Ring();
+}
+
+bool Channel::HasRoom(std::size_t bytes) {
+  if (has_taken_room_) Flush();
+  wants_room_ = true;
+  return is_open() && handle_->AskForRoom(bytes);
+}
+
+void Channel::TakeRoom() {
+  has_taken_room_ = true;
+  wants_room_ = false;
 }
 
 std::string* Channel::BeginSend() {
@@ -52,8 +68,9 @@ std::size_t Channel::queued_bytes() const {
 }
 
 void Channel::Flush() {
-  if (!is_open() || queue_.empty()) return;
-  is_backed_up_ = handle_->Write(queue_) >= kLongQueueBytes;
+  has_taken_room_ = false;
+  if (!is_open() || (!std::exchange(has_grant_, false) && queue_.empty())) return;
+  is_backed_up_ = handle_->Write(queue_, std::exchange(wants_room_, false)) >= kLongQueueBytes;
   written_ += queue_.size();
   queue_.clear();
   if (!is_backed_up_ && queue_.capacity() > 2 * kLongQueueBytes) queue_.shrink_to_fit();

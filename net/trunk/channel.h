@@ -27,6 +27,15 @@ class Channel final : public Stream,
   // `tell` is called at once, and at each change until the channel is closed.
   void WatchPings(std::function<void(Pings)> tell);
 
+  // Whether a message of `bytes` may be built (room.h). After a no, a turn follows when it may be
+  // yes. Ask again in each turn: a grant is kept only for as long as it is wanted.
+  bool HasRoom(std::size_t bytes);
+  // Such a message is sent in this turn.
+  void TakeRoom();
+  [[nodiscard]] bool IsOverfull(std::size_t bytes) const {
+    return is_open() && handle_->IsOverfull(bytes);
+  }
+
   std::string* BeginSend() override;
   void Flush() override;
   void PauseReading() override { is_paused_ = true; }
@@ -59,6 +68,9 @@ class Channel final : public Stream,
   Pings pings_ = Pings::kHeard;
   std::function<void(Pings)> on_pings_;
   bool is_paused_ = false;
+  bool has_grant_ = false;       // which the next Flush gives back,
+  bool wants_room_ = false;      // unless it is wanted
+  bool has_taken_room_ = false;  // which the trunk does not know yet
 
   std::string queue_;  // of this turn
   std::uint64_t written_ = 0;

@@ -3,6 +3,9 @@
 namespace paxos::net::detail {
 namespace {
 
+// As TcpTransportOptions::queue_bytes_max.
+constexpr std::size_t kTrunkBytesMax = std::size_t{8} << 20;
+
 Status StatusOfChannel(ChannelEnd end) {
   switch (end) {
     case ChannelEnd::kNoSuchGroup:
@@ -50,7 +53,7 @@ Status Trunk::OnFrame(std::string_view payload, std::vector<Multiplexer::News>* 
   MutexLock lock(mutex_);
   Status status = channels_.OnFrame(payload, &news);
   for (const Multiplexer::News& each : news) {
-    if (each.opened_for != ClusterId{}) opened->push_back(each);
+    if (each.opened_for != ClusterId{} || each.channel == kCrowdMark) opened->push_back(each);
     if (const auto found = bells_.find(each.channel); found != bells_.end())
       due.push_back(found->second);
   }
@@ -64,9 +67,23 @@ bool Trunk::has_output() const {
   return channels_.has_output();
 }
 
-void Trunk::TakeFrame(std::string* out) {
-  const MutexLock lock(mutex_);
+bool Trunk::TakeFrame(std::string* out, bool was_full) {
+  MutexLock lock(mutex_);
+  const std::size_t before = out->size();
+  // On a narrow link, a mark that waits for a full socket would come after the first time-outs.
+  const bool has_much = channels_.backlog().much > 2 * channels_.limits().turn_bytes;
+  const bool is_crowded = was_full || has_much || room_.has_line();
+  if (is_crowded) Multiplexer::AppendCrowdMark(out);
   channels_.TakeFrame(out);
+  room_.OnSent(out->size() - before);
+  UnlockAndGrant(lock);
+  return is_crowded;
+}
+
+void Trunk::OnTick() {
+  MutexLock lock(mutex_);
+  room_.OnTick();
+  UnlockAndGrant(lock);
 }
 
 void Trunk::OnPings(Pings pings) {
@@ -99,8 +116,19 @@ void Trunk::RingAll() {
 // The bell for output is set once, and lives as long as the trunk.
 void Trunk::UnlockAndRing(std::unique_lock<std::mutex>& lock) {
   Bell* const output = channels_.has_output() ? output_.get() : nullptr;
-  lock.unlock();
+  UnlockAndGrant(lock);
   if (output != nullptr) output->Ring();
+}
+
+void Trunk::UnlockAndGrant(std::unique_lock<std::mutex>& lock) {
+  const Multiplexer::Backlog& backlog = channels_.backlog();
+  holds_too_much_.store(backlog.little + backlog.much + backlog.blocked > kTrunkBytesMax,
+                        std::memory_order_relaxed);
+  std::vector<std::shared_ptr<Bell>> due;
+  for (const ChannelId id : room_.Grant())
+    if (const auto found = bells_.find(id); found != bells_.end()) due.push_back(found->second);
+  lock.unlock();
+  for (const auto& bell : due) bell->Ring();
 }
 
 // ---- ChannelHandle --------------------------------------------------------------------------
@@ -108,6 +136,7 @@ void Trunk::UnlockAndRing(std::unique_lock<std::mutex>& lock) {
 ChannelHandle::~ChannelHandle() {
   MutexLock lock(trunk_->mutex_);
   trunk_->bells_.erase(id_);
+  trunk_->room_.OnClosed(id_);
   trunk_->channels_.Close(id_, end_);
   trunk_->UnlockAndRing(lock);
 }
@@ -127,14 +156,29 @@ ChannelHandle::Input ChannelHandle::Read() {
   auto [bytes, end] = trunk_->channels_.Read(id_);
   if (end == ChannelEnd::kDialAnew) trunk_->Retire();
   Input input{std::move(bytes), end == ChannelEnd::kNone ? trunk_->failure_ : StatusOfChannel(end),
-              trunk_->pings_};
+              trunk_->pings_, trunk_->room_.HasGrant(id_)};
   trunk_->UnlockAndRing(lock);
   return input;
 }
 
-std::size_t ChannelHandle::Write(std::string_view bytes) {
+bool ChannelHandle::AskForRoom(std::size_t bytes) {
+  const MutexLock lock(trunk_->mutex_);
+  return trunk_->room_.Ask(id_, bytes);
+}
+
+// Readers that hang must not cost the other channels their messages.
+bool ChannelHandle::IsOverfull(std::size_t bytes) const {
+  if (!trunk_->holds_too_much_.load(std::memory_order_relaxed)) return false;
+  const MutexLock lock(trunk_->mutex_);
+  if (trunk_->room_.HasGrant(id_) || trunk_->room_.IsLittle(id_, bytes)) return false;
+  const Multiplexer::Backlog& backlog = trunk_->channels_.backlog();
+  return trunk_->channels_.IsBlocked(id_) || backlog.little + backlog.much > kTrunkBytesMax;
+}
+
+std::size_t ChannelHandle::Write(std::string_view bytes, bool keeps_grants) {
   MutexLock lock(trunk_->mutex_);
   trunk_->channels_.Write(id_, bytes);
+  trunk_->room_.OnWritten(id_, bytes.size(), keeps_grants);
   const std::size_t waiting = trunk_->channels_.unsent(id_);
   trunk_->UnlockAndRing(lock);
   return waiting;

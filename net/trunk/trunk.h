@@ -15,6 +15,7 @@
 
 #include "net/loop/bell.h"
 #include "net/tls/certified.h"
+#include "net/trunk/room.h"
 #include "paxos/codec/multiplexer.h"
 #include "paxos/election/pings.h"
 
@@ -22,6 +23,7 @@ namespace paxos::net::detail {
 
 using paxos::detail::ChannelEnd;
 using paxos::detail::ChannelId;
+using paxos::detail::kCrowdMark;
 using paxos::detail::Multiplexer;
 using paxos::detail::Pings;
 
@@ -57,10 +59,13 @@ class Trunk {
   void SetHostStarting(bool is_starting) { is_host_starting_ = is_starting; }
   // `output` is rung when there is a frame to take.
   void OnConnected(OtherSide other, std::shared_ptr<Bell> output);
-  // Appends the channels that the other side has opened.
+  // Appends the channels that the other side has opened, and its kCrowdMark.
   Status OnFrame(std::string_view payload, std::vector<Multiplexer::News>* opened);
   [[nodiscard]] bool has_output() const;
-  void TakeFrame(std::string* out);
+  // Returns whether the trunk is crowded, which the frame tells the other side: the socket has been
+  // full, or channels stand in line.
+  bool TakeFrame(std::string* out, bool was_full);
+  void OnTick();
   void OnPings(Pings pings);
   // Each channel ends with `why`, after the bytes that have come for it.
   void Fail(const Status& why);
@@ -71,12 +76,15 @@ class Trunk {
 
   void RingAll();
   void UnlockAndRing(std::unique_lock<std::mutex>& lock) PAXOS_REQUIRES(mutex_);
+  void UnlockAndGrant(std::unique_lock<std::mutex>& lock) PAXOS_REQUIRES(mutex_);
 
   std::atomic<bool> is_retired_ = false;
   std::atomic<bool> is_unanswered_ = false;
   std::atomic<bool> is_host_starting_ = false;
+  std::atomic<bool> holds_too_much_ = false;
   mutable paxos::detail::Mutex mutex_;
   Multiplexer channels_ PAXOS_GUARDED_BY(mutex_);
+  Room room_ PAXOS_GUARDED_BY(mutex_){channels_};
   std::map<ChannelId, std::shared_ptr<Bell>> bells_ PAXOS_GUARDED_BY(mutex_);
   std::shared_ptr<Bell> output_ PAXOS_GUARDED_BY(mutex_);
   OtherSide other_ PAXOS_GUARDED_BY(mutex_);
@@ -91,6 +99,7 @@ class ChannelHandle {
     std::string bytes{};
     Status end{};  // ok: it goes on
     Pings pings = Pings::kHeard;
+    bool has_grant = false;  // until Write
   };
 
   ChannelHandle(std::shared_ptr<Trunk> trunk, ChannelId id) : trunk_(std::move(trunk)), id_(id) {}
@@ -103,8 +112,11 @@ class ChannelHandle {
   [[nodiscard]] bool awaits_trunk() const;
   [[nodiscard]] bool is_host_starting() const { return trunk_->is_host_starting_; }
   Input Read();
-  // Returns `unsent`.
-  std::size_t Write(std::string_view bytes);
+  // These two are as in Room. Write returns `unsent`.
+  bool AskForRoom(std::size_t bytes);
+  std::size_t Write(std::string_view bytes, bool keeps_grants = false);
+  // The trunk holds as much as a direct link would, and `bytes` are neither little nor granted.
+  [[nodiscard]] bool IsOverfull(std::size_t bytes) const;
   [[nodiscard]] std::size_t unsent() const;
   // Known once bytes have come.
   [[nodiscard]] Trunk::OtherSide other_side() const;

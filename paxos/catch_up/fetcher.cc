@@ -14,18 +14,27 @@ bool HasEnoughToDo(const ReplicaView& view, const Outbox& outbox) {
   return outbox.disk().IsFarBehind() || view.machine.HasEnoughWork(view.options);
 }
 
+// Its host has sent no ping for a second. A full link has shorter gaps.
+bool HasLongBeenSilent(const ReplicaView& view, NodeId peer) {
+  return view.election.pings().GraceOf(peer, view.now - kRestMax) == Duration{};
+}
+
 }  // namespace
 
 void Fetcher::Stop() {
   catch_up_ = CatchUp{};
   slots_ = {};
   pace_ = {};
+  place_.Leave();
   pull_ = SnapshotPull{};
 }
 
 // All peers tell their prefixes in turn, so a fetch that is getting on keeps its source.
 void Fetcher::OnPrefixOfPeer(const ReplicaView& view, NodeId peer, Slot prefix) {
+  place_.OnHeard(view.now, peer);
   if (!view.proposer.IsIdle() || !view.election.MissesLeader(view.now)) return;
+  // A host that starts hears some peers just before their leaders, and would ask both.
+  if (!view.election.pings().empty() && !view.election.IsOverdue(view.now)) return;
   if (prefix > view.prefix()) Want(prefix, slots_.IsDeep() ? slots_.peer() : peer);
 }
 
@@ -53,14 +62,33 @@ void Fetcher::Fetch(const ReplicaView& view, Outbox& outbox) {
   if (!IsPulling()) parts_.reset();
   if (!IsPulling() && !WantsSlotsAbove(view.reached())) {
     if (slots_.peer() != NodeId{}) slots_.ForgetPeer();
+    place_.Leave();
     return pace_.OnCaughtUp(view.options);
   }
   if (IsPulling()) StoreHeldPart(view, outbox);
-  if (view.now >= pace_.held_until()) AskForFirst(view, outbox);
+  if (HasLongBeenSilent(view, place_.peer())) place_.Leave();
+  if (view.now >= HeldUntil(view)) AskForFirst(view, outbox);
   AskAhead(view, outbox);
 }
 
+Instant Fetcher::HeldUntil(const ReplicaView& view) const {
+  return std::max(pace_.held_until(), place_.HeldUntil(view.election.pings()));
+}
+
+// Only a node on trunks has a place, which would otherwise just tell equal states apart.
+void Fetcher::OnAsked(const ReplicaView& view, NodeId peer) {
+  pace_.OnAsked(view.now);
+  if (!view.election.pings().empty()) place_.OnAsked(view.now, peer);
+}
+
+void Fetcher::OnAnswer(const ReplicaView& view, std::uint64_t bytes) {
+  pace_.OnAnswer(view.now, bytes, view.options);
+  place_.Leave();
+}
+
 void Fetcher::AskForFirst(const ReplicaView& view, Outbox& outbox) {
+  if (place_.Waits(view.election.pings()))
+    IsPulling() ? pull_.Forgive() : catch_up_.StayWith(place_.peer());
   if (pull_.IsActive()) {
     PullSnapshot(view, outbox);
     const bool looks_elsewhere = pull_.IsStalled() || view.proposer.preparing() != nullptr;
@@ -76,7 +104,7 @@ void Fetcher::AskForFirst(const ReplicaView& view, Outbox& outbox) {
       catch_up_.NextFetch(view.now, view.reached(), view.options.retransmit_interval);
   const NodeId whom = fetch ? WhomToFetchFrom(view) : NodeId{};
   if (whom == NodeId{}) return;
-  pace_.OnAsked(view.now);
+  OnAsked(view, whom);
   if (view.learner.loss() == Learner::Loss::kState)
     return outbox.Send(whom, WishFor(view.BehindDelivered()));
   if (is_barred) {
@@ -87,6 +115,7 @@ void Fetcher::AskForFirst(const ReplicaView& view, Outbox& outbox) {
   // Nobody knows how far these gaps go: the own log may go on, or the peer's may end.
   if (view.learner.IsHealing() || WantsAll()) return outbox.Send(whom, *fetch);
   if (is_repeated) slots_.Restart();
+  if (slots_.IsDeep() && place_.peer() != NodeId{}) place_.OnAsked(view.now, slots_.peer());
   if (const auto since = slots_.AwaitedSince(first)) return pace_.OnAwaited(*since);
   outbox.Send(slots_.IsDeep() ? slots_.peer() : whom, slots_.AskFirst(view, *fetch));
 }
@@ -114,6 +143,7 @@ std::vector<ChosenEntry> Fetcher::TakeEarlyEntries(const ReplicaView& view, cons
 // A node without a state asks for no slots, so the refusal is for an earlier incarnation.
 void Fetcher::OnRefused(const ReplicaView& view, NodeId peer) {
   pace_.OnSettled();
+  if (peer == place_.peer()) place_.Leave();
   if (peer == slots_.peer()) slots_.Restart();
   if (WantsSlotsAbove(view.reached()) && view.learner.loss() != Learner::Loss::kState)
     catch_up_.OnRefused(peer);
@@ -148,7 +178,7 @@ void Fetcher::PullSnapshot(const ReplicaView& view, Outbox& outbox) {
   if (outbox.disk().IsFarBehind()) return;
   const auto fetch = pull_.NextFetch(view.now, view.options.retransmit_interval);
   if (!fetch) return;
-  pace_.OnAsked(view.now);
+  OnAsked(view, pull_.at());
   const auto since = parts_->AwaitedSince(fetch->offset);
   if (since && !pull_.IsRepeating()) return pace_.OnAwaited(*since);
   parts_->OnAskedFirst(view.now, fetch->offset);
@@ -165,15 +195,14 @@ void Fetcher::RemindSender(const ReplicaView& view, Outbox& outbox) {
 Instant Fetcher::next_retry(const ReplicaView& view) const {
   const Duration interval = view.options.retransmit_interval;
   if (!IsPulling() && view.machine.HasEnoughWork(view.options)) return kNever;
-  return std::max(pace_.held_until(), IsPulling() ? pull_.next_retry(interval)
-                                                  : catch_up_.next_retry(view.reached(), interval));
+  return std::max(HeldUntil(view), IsPulling() ? pull_.next_retry(interval)
+                                               : catch_up_.next_retry(view.reached(), interval));
 }
 
 void Fetcher::On(const ReplicaView& view, Outbox& outbox, NodeId from,
                  const SnapshotOffer& message) {
   const SnapshotInfo& offered = message.snapshot;
-  if (!IsPulling() || (from == pull_.at() && !IsPulling(offered)))
-    pace_.OnAnswer(view.now, 0, view.options);
+  if (!IsPulling() || (from == pull_.at() && !IsPulling(offered))) OnAnswer(view, 0);
   if (from == slots_.peer()) slots_.Restart();
   if (offered.mark == Slot{}) {  // it has none, and is writing one
     if (pull_.at() == from) pull_ = SnapshotPull{};
@@ -192,7 +221,7 @@ void Fetcher::On(const ReplicaView& view, Outbox& outbox, const SnapshotPart& me
   const bool is_taken = pull_.Takes(message);
   if (is_awaited && !is_taken) return parts_->Hold(message);
   if (!is_taken && IsPulling()) return pace_.OnCopy(view.now);
-  pace_.OnAnswer(view.now, message.bytes.size(), view.options);  // also if the pull has given up
+  OnAnswer(view, message.bytes.size());  // also if the pull has given up
   if (is_taken) Store(outbox, message);
 }
 
@@ -206,13 +235,15 @@ bool Fetcher::OnEntries(const ReplicaView& view, NodeId from,
                         std::span<const ChosenEntry> entries) {
   if (entries.empty() || entries.back().slot <= view.reached()) {
     pace_.OnCopy(view.now);
+    if (from == place_.peer() && !IsPulling() && !catch_up_.HasAskedAfter(view.reached()))
+      place_.Leave();
     return false;
   }
   const bool is_first = entries.front().slot <= view.reached().next();
   if (is_first) {
     std::uint64_t bytes = 0;
     for (const ChosenEntry& each : entries) bytes += EncodedSizeBound(*each.entry);
-    pace_.OnAnswer(view.now, bytes, view.options);
+    OnAnswer(view, bytes);
   }
   if (view.learner.IsHealing() || !WantsSlotsAbove(view.prefix())) return true;
   if (!slots_.OnRange(view, from, entries, catch_up_.target())) return true;

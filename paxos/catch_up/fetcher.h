@@ -11,6 +11,7 @@
 #include "paxos/catch_up/catch_up.h"
 #include "paxos/catch_up/fetch_pace.h"
 #include "paxos/catch_up/parts_ahead.h"
+#include "paxos/catch_up/place_in_line.h"
 #include "paxos/catch_up/slots_ahead.h"
 #include "paxos/catch_up/snapshot_pull.h"
 #include "paxos/core/outbox.h"
@@ -71,6 +72,7 @@ class Fetcher {
   void OnRefused(const ReplicaView& view, NodeId peer);
   void OnLinkDown(NodeId peer) {
     if (peer == (IsPulling() ? pull_.at() : catch_up_.at())) pace_ = {};
+    if (peer == place_.peer()) place_.Leave();
     if (peer == slots_.peer()) slots_.ForgetPeer();
     pull_.OnLinkDown(peer);
   }
@@ -100,7 +102,7 @@ class Fetcher {
     ar& Named("catch_up", f.catch_up_) & Named("pull", f.pull_) & Named("next_pull", f.next_pull_) &
         Named("completing", f.completing_) & Named("heard", f.heard_) & Named("pace", f.pace_) &
         Named("next_wish", f.next_wish_) & Named("slots_ahead", f.slots_) &
-        Named("parts_ahead", f.parts_);
+        Named("parts_ahead", f.parts_) & Named("place", f.place_);
   }
 
  private:
@@ -109,6 +111,9 @@ class Fetcher {
   void AskAhead(const ReplicaView& view, Outbox& outbox);
   void StoreHeldPart(const ReplicaView& view, Outbox& outbox);
   void PullSnapshot(const ReplicaView& view, Outbox& outbox);
+  void OnAsked(const ReplicaView& view, NodeId peer);
+  void OnAnswer(const ReplicaView& view, std::uint64_t bytes);
+  [[nodiscard]] Instant HeldUntil(const ReplicaView& view) const;
   [[nodiscard]] bool WantsAll() const { return WantsSlotsAbove(kBeyondAnyLog.prev()); }
   [[nodiscard]] NodeId WhomToFetchFrom(const ReplicaView& view) const;
 
@@ -117,6 +122,7 @@ class Fetcher {
   SnapshotPull pull_;
   std::optional<PartsAhead> parts_;  // during a pull, and until the end of its last turn
   FetchPace pace_;
+  PlaceInLine place_;
   Instant next_pull_{};  // after one that failed
   Instant next_wish_{};
   Slot completing_{};

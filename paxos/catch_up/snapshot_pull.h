@@ -3,6 +3,7 @@
 // Liveness only.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -53,6 +54,9 @@ class SnapshotPull {
   void OnLinkDown(NodeId peer) {
     if (peer == at_ && !is_worth_waiting_) *this = SnapshotPull{};
   }
+
+  // The sender is not to blame for the tries so far.
+  void Forgive() { tries_ = std::min(tries_, 1U); }
 
   // Whether the disk is to have this part.
   bool Takes(const SnapshotPart& part) {

@@ -46,6 +46,7 @@ void Multiplexer::Close(ChannelId id, ChannelEnd why) {
   Channel& channel = channels_.at(id);
   const bool is_unknown_there = channel.opens != ClusterId{} && channel.out.empty();
   if (channel.their_end != ChannelEnd::kNone || is_unknown_there) {
+    SetShare(channel, {});
     channels_.erase(id);
     return;
   }
@@ -62,7 +63,19 @@ bool Multiplexer::IsCreditDue(const Channel& channel) const {
   return channel.owed > limits_.window_bytes / 8;
 }
 
+void Multiplexer::SetShare(Channel& channel, const Backlog& share) {
+  const Backlog before = std::exchange(channel.share, share);
+  backlog_.little += share.little - before.little;
+  backlog_.much += share.much - before.much;
+  backlog_.blocked += share.blocked - before.blocked;
+}
+
+// After each change of the channel.
 void Multiplexer::LineUp(Line& line, ChannelId id, Channel& channel) {
+  const std::size_t unsent = channel.their_end == ChannelEnd::kNone ? channel.unsent() : 0;
+  const std::size_t ready = std::min(unsent, channel.credit);
+  const std::size_t little = ready <= limits_.turn_bytes ? ready : 0;
+  SetShare(channel, {.little = little, .much = ready - little, .blocked = unsent - ready});
   const bool has_record = (channel.unsent() > 0 && channel.credit > 0) || IsCreditDue(channel) ||
                           channel.opens != ClusterId{} || channel.our_end != ChannelEnd::kNone;
   if (has_record && !std::exchange(channel.is_in_line, true)) line.push_back(id);
@@ -74,6 +87,11 @@ void Multiplexer::TakeFrame(std::string* out) {
   while (!brief_.empty() && out->size() < full) TakeTurn(brief_, out);
   if (!bulky_.empty()) TakeTurn(bulky_, out);
   while (!bulky_.empty() && out->size() < full) TakeTurn(bulky_, out);
+}
+
+void Multiplexer::AppendCrowdMark(std::string* out) {
+  const Record mark{.channel = kCrowdMark};
+  EncodeTo(std::pair<const Record&, std::uint64_t>(mark, 0), out);
 }
 
 void Multiplexer::TakeTurn(Line& line, std::string* out) {
@@ -89,6 +107,7 @@ void Multiplexer::TakeTurn(Line& line, std::string* out) {
   EncodeTo(std::pair<const Record&, std::uint64_t>(record, bytes), out);
   out->append(channel.out, channel.sent, bytes);
   if (record.end != ChannelEnd::kNone) {
+    SetShare(channel, {});
     channels_.erase(found);
     return;
   }
@@ -123,6 +142,7 @@ Status Multiplexer::OnRecord(const Record& record, std::vector<News>* news) {
     last_opened_ = record.channel;
     channels_[last_opened_].credit = limits_.window_bytes;
   }
+  if (record.channel == kCrowdMark) news->push_back({kCrowdMark});
   const auto found = channels_.find(record.channel);
   if (found == channels_.end()) return Status::Ok();
   Channel& channel = found->second;

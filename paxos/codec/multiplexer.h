@@ -6,7 +6,8 @@
 //   channel | cluster, or 0 | credit | end | bytes
 //
 // Only the dialer opens channels, with ascending numbers, by naming a cluster in a channel's first
-// record. Either side ends one, and ignores the records that were on their way then.
+// record. Either side ends one, and ignores the records that were on their way then. There is no
+// channel 0: a record for it says that the sender has more to send than the wire takes.
 //
 // It promises:
 //  - A channel's bytes arrive in order, and before its end.
@@ -29,6 +30,7 @@
 namespace paxos::detail {
 
 using ChannelId = std::uint64_t;
+inline constexpr ChannelId kCrowdMark = 0;
 
 enum class ChannelEnd : std::uint8_t {
   kNone,
@@ -52,7 +54,7 @@ struct TrunkLimits {
 class Multiplexer {
  public:
   enum class Side : std::uint8_t { kDialer, kListener };
-  // A channel has got bytes, credit or its end.
+  // A channel has got bytes, credit or its end. Or kCrowdMark has come.
   struct News {
     ChannelId channel = 0;
     ClusterId opened_for{};  // not 0: the channel is new, and has to be closed like any other
@@ -60,6 +62,12 @@ class Multiplexer {
   struct Input {
     std::string bytes{};
     ChannelEnd end = ChannelEnd::kNone;
+  };
+  // What waits for the wire.
+  struct Backlog {
+    std::size_t little = 0;   // of channels for which one turn is enough
+    std::size_t much = 0;     // of the others
+    std::size_t blocked = 0;  // beyond the channels' credit
   };
 
   explicit Multiplexer(Side side, const TrunkLimits& limits = {}) : side_(side), limits_(limits) {}
@@ -74,16 +82,22 @@ class Multiplexer {
   // What was written still leaves, as far as there is credit.
   void Close(ChannelId id, ChannelEnd why = ChannelEnd::kClosed);
   [[nodiscard]] std::size_t unsent(ChannelId id) const { return channels_.at(id).unsent(); }
+  // Some of that waits for its reader.
+  [[nodiscard]] bool IsBlocked(ChannelId id) const { return channels_.at(id).share.blocked > 0; }
 
   // ---- for the wire
   [[nodiscard]] bool has_output() const { return !brief_.empty() || !bulky_.empty(); }
   // Appends the payload of the next frame. Call it only when the wire has room, since whatever
   // waits there is ahead of all channels.
   void TakeFrame(std::string* out);
+  // Before TakeFrame, at most once.
+  static void AppendCrowdMark(std::string* out);
   // Appends to `news`. kDamaged: the other side has broken the protocol, and the trunk must end.
   Status OnFrame(std::string_view payload, std::vector<News>* news);
 
   [[nodiscard]] std::size_t channels() const { return channels_.size(); }
+  [[nodiscard]] const Backlog& backlog() const { return backlog_; }
+  [[nodiscard]] const TrunkLimits& limits() const { return limits_; }
 
  private:
   struct Channel {
@@ -98,12 +112,14 @@ class Multiplexer {
     ChannelEnd our_end = ChannelEnd::kNone;
     ChannelEnd their_end = ChannelEnd::kNone;
     bool is_in_line = false;
+    Backlog share{};  // of `backlog_`
   };
   struct Record;
   using Line = std::deque<ChannelId>;
 
   [[nodiscard]] bool IsCreditDue(const Channel& channel) const;
   void LineUp(Line& line, ChannelId id, Channel& channel);
+  void SetShare(Channel& channel, const Backlog& share);
   void TakeTurn(Line& line, std::string* out);
   Status OnRecord(const Record& record, std::vector<News>* news);
 
@@ -111,6 +127,7 @@ class Multiplexer {
   TrunkLimits limits_;
   std::map<ChannelId, Channel> channels_;
   ChannelId last_opened_ = 0;
+  Backlog backlog_;
   Line brief_;  // channels that had nothing to send a moment ago
   Line bulky_;  // channels for which a turn was not enough
 };

@@ -136,11 +136,22 @@ void Proposer::OpenSlots(Instant now, Slot prefix) {
     Open(now, std::move(oldest.mapped()), {});
   }
   while (lead->recovered.empty() && !queue_.empty() && HasRoom(*lead, prefix)) {
-    const bool fits = lead->window_bytes + NextBatchBytes() <= lead->window_bytes_limit;
-    if (!fits && !lead->window.empty()) return;
+    if (!DoesNextBatchFit(*lead)) return;
     if (NextBatchBytes() < lead->batch_bytes_limit && gathering_.Waits(now, queue_.size())) return;
     OpenNextBatch(now);
   }
+}
+
+bool Proposer::DoesNextBatchFit(const Leading& leading) const {
+  return leading.window.empty() ||
+         leading.window_bytes + NextBatchBytes() <= leading.window_bytes_limit;
+}
+
+std::size_t Proposer::NextSlotBytes(Slot prefix) const {
+  const Leading& lead = std::get<Leading>(role_);
+  if (!HasRoom(lead, prefix)) return 0;
+  if (!lead.recovered.empty()) return EncodedSizeBound(*lead.recovered.begin()->second);
+  return !queue_.empty() && DoesNextBatchFit(lead) ? NextBatchBytes() : 0;
 }
 
 void Proposer::LimitWindow(const detail::WindowLimit& limit) {
@@ -151,12 +162,12 @@ void Proposer::LimitWindow(const detail::WindowLimit& limit) {
                                : batch_bytes_max_;
 }
 
-std::vector<ProposalId> Proposer::Shed(const detail::QueueRoom& room) {
+std::vector<ProposalId> Proposer::Shed(const std::optional<detail::QueueRoom>& room) {
   std::vector<ProposalId> shed;
   const std::size_t in_flight = bytes_held() - queue_bytes_;
   queue_bytes_ = 0;
   for (Queued& each : std::exchange(queue_, {})) {
-    if (each.is_users && in_flight + queue_bytes_ > room.For(each.command.size())) {
+    if (each.is_users && (!room || in_flight + queue_bytes_ > room->For(each.command.size()))) {
       shed.push_back(each.id);
       continue;
     }

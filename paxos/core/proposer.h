@@ -193,8 +193,10 @@ class Proposer {
   // Internal, and only while leading. Commands get slots only within this limit. Batches shrink
   // with a window that is smaller than usual.
   void LimitWindow(const detail::WindowLimit& limit);
+  // Internal, and only while leading. The size of the first entry that OpenSlots may propose, or 0.
+  [[nodiscard]] std::size_t NextSlotBytes(Slot prefix) const;
   // Internal. Takes the users' commands out of the queue for which there is no `room`.
-  std::vector<ProposalId> Shed(const detail::QueueRoom& room);
+  std::vector<ProposalId> Shed(const std::optional<detail::QueueRoom>& room);
   // When queued commands stop waiting for more, or have stopped; kNever if they do not wait.
   [[nodiscard]] Instant gathering_end() const { return gathering_.end(); }
 
@@ -265,6 +267,7 @@ class Proposer {
   void Open(Instant now, SharedEntry entry, std::vector<ProposalId> callers);
   [[nodiscard]] bool HasRoom(const Leading& leading, Slot prefix) const;
   [[nodiscard]] std::size_t NextBatchBytes() const;
+  [[nodiscard]] bool DoesNextBatchFit(const Leading& leading) const;
   void OpenNextBatch(Instant now);
 
   NodeId self_;

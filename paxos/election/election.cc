@@ -115,7 +115,7 @@ bool Election::HasLostQuorum(const Membership& members, Instant now) const {
   return !members.HasQuorum([&](NodeId voter) {
     const auto ack = acks_.find(voter);
     return ack != acks_.end() &&
-           now - ack->second <= timeout_max_ + detail::GraceOf(ack->second, pings_.Until(voter));
+           now - ack->second <= timeout_max_ + pings_.GraceOf(voter, ack->second);
   });
 }
 

@@ -82,7 +82,7 @@ class Election {
   Duration RandomTimeout();
   [[nodiscard]] Duration GraceSpent(Instant now) const;
   [[nodiscard]] Duration LeadersGrace() const {
-    return leader_ ? detail::GraceOf(heard_, pings_.Until(*leader_)) : Duration{};
+    return leader_ ? pings_.GraceOf(*leader_, heard_) : Duration{};
   }
 
   NodeId self_;

@@ -7,7 +7,8 @@
 //          '-- grace, at most kRestMax -'-- the usual time-out --'
 //
 // A group that hangs in a living process is missed after the whole grace. Liveness only: a ping
-// confirms no read [R1], and extends no lease [L1].
+// confirms no read [R1], and extends no lease [L1]. On a *crowded* trunk, messages wait behind
+// those of other groups, so the grace is longer.
 //
 // A leader rests only if it hears the pings of a quorum, no member is on a direct link, and neither
 // read leases, a handover nor a change of members need its heartbeats. It does rest while a member
@@ -27,18 +28,16 @@ namespace paxos::detail {
 // Both ends of a trunk rely on this, so it is part of the trunk's protocol.
 inline constexpr Duration kRestMax = std::chrono::seconds{1};
 
-enum class Pings : std::uint8_t { kHeard, kMissed };
+inline constexpr Duration kCrowdedGraceMax = 3 * kRestMax;
 
-// For a message that came at `heard`. `pinged_until` is kNever while the pings go on.
-inline Duration GraceOf(Instant heard, Instant pinged_until) {
-  return std::clamp(pinged_until, heard, heard + kRestMax) - heard;
-}
+enum class Pings : std::uint8_t { kHeard, kMissed, kCrowded };
 
 class PingedLinks {
  public:
   void On(Instant now, NodeId peer, Pings pings) {
     Link& link = links_[peer];
-    link = {pings == Pings::kHeard ? kNever : std::min(link.until, now), true};
+    link = pings == Pings::kMissed ? Link{std::min(link.until, now), true, link.is_crowded}
+                                   : Link{kNever, true, pings == Pings::kCrowded};
   }
   // The next link to the peer may be a direct one.
   void OnLinkDown(Instant now, NodeId peer) {
@@ -51,8 +50,14 @@ class PingedLinks {
 
   [[nodiscard]] bool empty() const { return links_.empty(); }
   [[nodiscard]] bool IsOnTrunk(NodeId peer) const { return Find(peer).is_up; }
-  [[nodiscard]] bool IsHeard(NodeId peer) const { return Until(peer) == kNever; }
-  [[nodiscard]] Instant Until(NodeId peer) const { return Find(peer).until; }
+  [[nodiscard]] bool IsHeard(NodeId peer) const { return Find(peer).until == kNever; }
+  [[nodiscard]] bool IsCrowded(NodeId peer) const { return Find(peer).is_crowded; }
+  // For a message of `peer` that came at `heard`.
+  [[nodiscard]] Duration GraceOf(NodeId peer, Instant heard) const {
+    const Link link = Find(peer);
+    const Duration most = link.is_crowded ? kCrowdedGraceMax : kRestMax;
+    return std::clamp(link.until, heard, heard + most) - heard;
+  }
 
   friend bool operator==(const PingedLinks&, const PingedLinks&) = default;
   template <class Archive>
@@ -62,10 +67,11 @@ class PingedLinks {
 
  private:
   struct Link {
-    Instant until{};
+    Instant until{};  // kNever while the pings go on
     bool is_up = false;
+    bool is_crowded = false;
     friend bool operator==(const Link&, const Link&) = default;
-    friend PAXOS_SERIALIZE(Link, until, is_up);
+    friend PAXOS_SERIALIZE(Link, until, is_up, is_crowded);
   };
 
   [[nodiscard]] Link Find(NodeId peer) const {

@@ -26,7 +26,7 @@ class Followers {
   // Internal. Called after each ack, and when the pings of its host stop or go on.
   void OnPings(NodeId node, const detail::PingedLinks& pings) {
     if (const auto found = seen_.find(node); found != seen_.end())
-      found->second.grace = detail::GraceOf(found->second.heard, pings.Until(node));
+      found->second.grace = pings.GraceOf(node, found->second.heard);
   }
   // Its connection has ended, or it has left.
   void OnGone(NodeId node) {

@@ -57,7 +57,8 @@ struct Leadership {
         Named("last_comparison", l.last_comparison) &
         Named("has_proposed_keep", l.has_proposed_keep) & Named("overworked", l.overworked) &
         Named("far", l.far) & Named("last_prompt_beat", l.last_prompt_beat) &
-        Named("accept_window", l.accept_window) & Named("full_until", l.full_until);
+        Named("accept_window", l.accept_window) & Named("full_until", l.full_until) &
+        Named("awaits_room_until", l.awaits_room_until);
   }
 
   Heartbeats heartbeats;
@@ -84,6 +85,8 @@ struct Leadership {
   // Links that have long been full count as full for a while, since a probe drains them, and some
   // heartbeats pass them quickly.
   Instant full_until = Instant::min();
+  // The next slot waits for room on links that other groups share (Transport::HasRoom).
+  Instant awaits_room_until = kNever;
 };
 
 }  // namespace paxos::detail

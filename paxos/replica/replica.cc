@@ -117,7 +117,7 @@ void Replica::Receive(Instant now, const Envelope& envelope) {
   std::visit(handlers, envelope.message);
 }
 
-Output Replica::TakeOutput() {
+Output Replica::TakeOutput(const HasRoom& has_room) {
   if (IsSavingForStop()) {
     if (MaySaveState()) log_.SaveForStop(view(), outbox_);
     return outbox_.Take(now_, learner_.prefix());
@@ -125,7 +125,7 @@ Output Replica::TakeOutput() {
   if (!fetcher_.early().empty()) LearnEarlyEntries();
   if (doubt_) EndDoubtIfCaughtUp();
   if (IsLeading()) {
-    OpenSlots();
+    OpenSlots(has_room);
     SendAccepts();
     if (!leadership_->reads.empty()) ServeReads();
   }
@@ -181,7 +181,7 @@ void Replica::ShedBurst() {
   for (const ProposalId id : proposer_.Shed(*room)) RefuseProposal(id, Refusal::kOverloaded);
 }
 
-void Replica::OpenSlots() {
+void Replica::OpenSlots(const HasRoom& has_room) {
   proposer_.LimitWindow(leadership_->LimitOfAccepts(view()));
   if (divergence_.IsKeeping(now_)) ProposeKeep();
   if (const auto nodes = std::exchange(leadership_->waiting_raise, std::nullopt))
@@ -189,8 +189,24 @@ void Replica::OpenSlots() {
   if (auto id = DueInstanceEntry(view()); id && !handover_.IsUnderWay())
     proposer_.ProposeAlone(now_, learner_.prefix(), *std::move(id));
   if (leadership_->wants_comparison && !handover_.IsUnderWay()) ProposeComparison();
-  if (IsChangingLeaderOrMembers()) return OpenSlotsDuringChange();
-  proposer_.OpenSlots(now_, learner_.prefix());
+  if (IsChangingLeaderOrMembers()) return OpenSlotsDuringChange(has_room);
+  OpenSlotsIfLinksHaveRoom(has_room);
+}
+
+// Commands wait here and not on a link, where heartbeats would wait behind them. If that lasts,
+// users' commands are refused, since renewals wait behind them.
+void Replica::OpenSlotsIfLinksHaveRoom(const HasRoom& has_room) {
+  const std::size_t bytes = has_room ? proposer_.NextSlotBytes(learner_.prefix()) : 0;
+  const auto takes_it = [&](NodeId node) { return node == options_.self || has_room(node, bytes); };
+  Instant& until = leadership_->awaits_room_until;
+  if (bytes == 0 || voters().HasQuorum(takes_it)) {
+    until = kNever;
+    return proposer_.OpenSlots(now_, learner_.prefix());
+  }
+  until = std::min(until, now_ + options_.backlog_wait_max);
+  if (now_ < until) return;
+  until = kNever;
+  for (const ProposalId id : proposer_.Shed(std::nullopt)) RefuseProposal(id, Refusal::kOverloaded);
 }
 
 void Replica::SendAccepts() {
@@ -700,6 +716,7 @@ Instant Replica::next_wakeup() const {
   if (IsPostponedMarkDue()) return now_;
   Instant next = IsLeading() ? leadership_->heartbeats.next() : NextElection();
   next = std::min({next, NextGiveUp(), grants_.next_due()});
+  if (IsLeading() && !handover_.IsUnderWay()) next = std::min(next, leadership_->awaits_room_until);
   // Commands whose wait is over lack a free slot, which time does not bring.
   if (proposer_.gathering_end() > now_) next = std::min(next, proposer_.gathering_end());
   if (outbox_.disk().IsFarBehind() || is_removed()) return next;  // nothing is fetched then
@@ -903,7 +920,7 @@ bool Replica::IsChangingLeaderOrMembers() const {
 
 // Commands wait during a handover. A configuration goes ahead of them, and no-ops fill the slots
 // that a change needs and that no command takes.
-void Replica::OpenSlotsDuringChange() {
+void Replica::OpenSlotsDuringChange(const HasRoom& has_room) {
   if (handover_.IsUnderWay()) return handover_.TellSuccessor(view(), outbox_);
   const Slot prefix = learner_.prefix();
   if (detail::Reconfiguration& change = leadership_->reconfiguration; change.WantsSlot()) {
@@ -911,7 +928,7 @@ void Replica::OpenSlotsDuringChange() {
     const Slot slot = proposer_.leading()->next_slot;
     if (proposer_.ProposeAlone(now_, prefix, change.NextCommand())) change.OnProposed(slot);
   }
-  proposer_.OpenSlots(now_, prefix);
+  OpenSlotsIfLinksHaveRoom(has_room);
   proposer_.FillUpTo(now_, prefix, leadership_->reconfiguration.EndOfProof());
   if (configurations().newest().version == 0) return;
   proposer_.FillUpTo(now_, prefix, detail::Reconfiguration::EndOfSlotsNeeded(configurations()));

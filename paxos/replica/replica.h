@@ -12,6 +12,7 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <span>
 #include <utility>
@@ -133,8 +134,10 @@ class Replica {
   // election time-out at most.
   ChangeAnswer HandOver(Instant now, NodeId to = NodeId{});
 
+  // As Transport::HasRoom. Null: there always is.
+  using HasRoom = std::function<bool(NodeId to, std::size_t bytes)>;
   // What to do, once: later calls return only what came since.
-  Output TakeOutput();
+  Output TakeOutput(const HasRoom& has_room = nullptr);
 
   // When OnTime wants to be called. Earlier calls do no harm.
   [[nodiscard]] Instant next_wakeup() const;
@@ -259,7 +262,8 @@ class Replica {
   // ---- phase 2
   void RefuseProposal(ProposalId id, Refusal why);
   void ShedBurst();
-  void OpenSlots();
+  void OpenSlots(const HasRoom& has_room);
+  void OpenSlotsIfLinksHaveRoom(const HasRoom& has_room);
   void SendAccepts();
   void On(NodeId from, const Accept& message);
   // The acceptor's answer: the record, and then the reply that waits for it.
@@ -339,7 +343,7 @@ class Replica {
   void On(NodeId from, const ReadLeaseEnd& message);
   void RaiseIfUnderstoodBy(const Membership& nodes);
   [[nodiscard]] bool IsChangingLeaderOrMembers() const;  // only while leading
-  void OpenSlotsDuringChange();
+  void OpenSlotsDuringChange(const HasRoom& has_room);
   void OnMembersChanged();
   void Leave();
   void On(NodeId from, const FetchSnapshot& message);

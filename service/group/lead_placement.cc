@@ -112,8 +112,12 @@ void LeadPlacement::PassOn(NodeId to, const char* why) {
   const Configuration members = replica().KnownMembers();
   const MemberInfo* const successor = members.Find(to);
   if (successor == nullptr) return;
-  Probe(*successor, [this, to, why] {
+  Probe(*successor, [this, to, why, asked = net::Now()] {
     if (!sessions_.IsLeading() || IsChosen()) return;
+    // Behind a long queue, the handover would time out and leave the group without a leader.
+    if (wrong_address_.empty() && replica().election().pings().IsCrowded(to) &&
+        net::Now() - asked > replica().options().election_timeout_min)
+      return;
     if (!wrong_address_.empty() && YieldsPriorityTo(to)) return;
     const ChangeAnswer answer = sessions_.node().HandOver(net::Now(), to);
     if (answer.state == ChangeState::kUnderWay)

@@ -14,5 +14,7 @@ namespace paxos::sim::real {
 using MakeDeployment = std::function<std::unique_ptr<Deployment>(World& world)>;
 
 WorkloadKind RealKind(std::string name, MakeDeployment make);
+// See narrow.h.
+WorkloadKind NarrowKind();
 
 }  // namespace paxos::sim::real

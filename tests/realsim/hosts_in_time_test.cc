@@ -8,6 +8,8 @@
 #include "quorate/admin.h"
 #include "quorate/host.h"
 #include "sim/real/os/socket.h"
+#include "sim/real/run.h"
+#include "sim/tools/run.h"
 #include "tests/realsim/scene.h"
 
 namespace paxos::sim::os::hosts_in_time_test {
@@ -447,6 +449,13 @@ TEST(HostsInTimeTest, BulkAndAHungMachineHoldUpNoOtherGroup) {
     PAXOS_CHECK("FLEET", fleet.leads == 0 && fleet.answered[0] > 20, fleet.leads,
                 fleet.answered[0]);
   });
+}
+
+// Seed 1 catches up, and seed 8 has a burst.
+TEST(HostsInTimeTest, ManyGroupsShareANarrowLink) {
+  const Workloads narrow("test", {real::NarrowKind()});
+  for (const std::uint64_t seed : {1U, 8U})
+    EXPECT_EQ(RunRecipe(narrow, {.workload = "narrow", .seed = seed}).what, "") << "seed " << seed;
 }
 
 // The second time, the two groups are known to be slow.

@@ -27,12 +27,13 @@ class Heap {
     const std::size_t last = std::max(bytes + sizeof(Block), 4 * sizeof(Block) + 1) - 1;
     const auto shift = static_cast<std::size_t>(std::bit_width(last)) - 3;
     const std::size_t size = 4 * shift + (last >> shift & 3);
+    const std::size_t whole = BytesOf(size);
+    taken_ += whole;
     Block* block = free_[size];
     if (block != nullptr) {
       free_[size] = block->next;
       return block + 1;
     }
-    const std::size_t whole = ((last >> shift) + 1) << shift;
     if (sizeof(Heap) + used_ + whole > kHeapBytes) return nullptr;
     block = reinterpret_cast<Block*>(reinterpret_cast<std::byte*>(this + 1) + used_);
     used_ += whole;
@@ -42,16 +43,22 @@ class Heap {
 
   void Give(void* memory) {
     Block* block = static_cast<Block*>(memory) - 1;
+    taken_ -= BytesOf(block->size);
     block->next = std::exchange(free_[block->size], block);
   }
 
+  [[nodiscard]] std::size_t taken() const { return taken_; }
+
  private:
+  static std::size_t BytesOf(std::size_t size) { return (5 + size % 4) << size / 4; }
+
   struct alignas(16) Block {
     std::size_t size;
     Block* next;
   };
 
   alignas(Block) std::size_t used_;
+  std::size_t taken_;
   std::array<Block*, 4 * kHeapBits> free_;
 };
 
@@ -73,6 +80,8 @@ bool MapHeaps() {
       MapAt(kSharedHeap, kHeapBytes, MAP_SHARED) && MapAt(kPrivateHeap, kHeapBytes, MAP_PRIVATE);
   return has_heaps;
 }
+
+std::size_t BytesInPrivateHeap() { return Heap::At(kPrivateHeap).taken(); }
 
 std::span<std::byte> NewStack() {
   const std::uintptr_t stack = kStacks + stacks_made++ * (kStackBytes + kStackGapBytes);

@@ -49,6 +49,9 @@ bool MapHeaps();
 inline constexpr int kHeapBits = 34;
 inline constexpr std::uintptr_t kSharedHeap = std::uintptr_t{4} << kHeapBits;
 
+// What this process has allocated in Mode::kProgram, and not freed.
+std::size_t BytesInPrivateHeap();
+
 // For a new thread of this process. No stack is used twice. Empty if the system refuses.
 std::span<std::byte> NewStack();
 

@@ -39,7 +39,7 @@ int main(int argc, char** argv) {
     return any_program(world);
   });
   sole.percent = 5;
-  return RunCommandLine(
-      Workloads("realsim", {hosts, services, locks, fleet, versions, disasters, sole}),
-      {argv + 1, argv + argc});
+  return RunCommandLine(Workloads("realsim", {hosts, services, locks, fleet, versions, disasters,
+                                              sole, NarrowKind()}),
+                        {argv + 1, argv + argc});
 }

@@ -120,6 +120,42 @@ TEST_F(RestTest, AFollowersTimeoutBeginsAfterAWholeRest) {
   ExpectUsualTimeout();
 }
 
+TEST_F(RestTest, OnACrowdedTrunkAFollowersTimeoutBeginsAfterThreeRests) {
+  Follow();
+  replica_->OnPings(now_, n2, Pings::kCrowded);
+  Wait(3s);
+  ExpectUsualTimeout();
+}
+
+TEST_F(RestTest, OnACrowdedTrunkAFetchIsSeldomRepeatedAndGoesToNoOtherPeer) {
+  Follow();
+  replica_->OnPings(now_, n2, Pings::kCrowded);
+  std::vector<NodeId> asked;
+  for (std::uint64_t second = 0; second < 15; ++second, now_ += 1s) {
+    Hear(second == 0 ? n2 : n3, Heartbeat{second == 0 ? B(1, 2) : B(2, 3), 2 + second, Slot{5}});
+    for (const Outgoing& each : sent_)
+      if (std::holds_alternative<FetchChosen>(each.message)) asked.push_back(each.to);
+  }
+  EXPECT_EQ(asked, std::vector<NodeId>(3, n2));
+}
+
+TEST_F(RestTest, ALeaderProposesOnlyWithRoomToAQuorumAndRefusesWhatHasWaitedForLong) {
+  Lead();
+  const auto room_to = [](NodeId peer) {
+    return [peer](NodeId to, std::size_t /*bytes*/) { return to == peer; };
+  };
+  const auto proposed = [this] { return replica_->proposer().leading()->window.size(); };
+  replica_->Propose(now_, P(1), "user's", Urgency::kUser);
+  replica_->Propose(now_, P(2), "duty", Urgency::kDuty);
+  EXPECT_TRUE(replica_->TakeOutput(room_to(NodeId{})).done.empty());
+  replica_->OnDurable(now_ + replica_->options().backlog_wait_max, PersistSeq{});
+  EXPECT_EQ(replica_->TakeOutput(room_to(NodeId{})).done.size(), 1U);
+  EXPECT_EQ(proposed(), 0U);
+  static_cast<void>(replica_->TakeOutput(room_to(n3)));
+  ASSERT_EQ(proposed(), 1U);
+  EXPECT_EQ(replica_->proposer().leading()->window.begin()->second.callers, std::vector{P(2)});
+}
+
 TEST_F(RestTest, AFollowersTimeoutBeginsWhenThePingsStop) {
   Follow();
   Wait(600ms);
