@@ -63,7 +63,7 @@ class Trunk {
   Status OnFrame(std::string_view payload, std::vector<Multiplexer::News>* opened);
   [[nodiscard]] bool has_output() const;
   // Returns whether the trunk is crowded, which the frame tells the other side: the socket has been
-  // full, or channels stand in line.
+  // full, large messages wait, or channels stand in line.
   bool TakeFrame(std::string* out, bool was_full);
   void OnTick();
   void OnPings(Pings pings);
