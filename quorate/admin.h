@@ -45,7 +45,7 @@ struct BackupInfo {
 // A server has ten minutes to write its state down, but may not be silent for one of them. It has
 // `options.timeout` for each other answer.
 Result<BackupInfo> Backup(const ClientOptions& options, const std::string& path);
-// Checks all of the file. kDamaged: it is not whole, or no backup.
+// Checks all of the file. kDamaged: it is not whole, is padded, or is no backup.
 Result<BackupInfo> CheckBackup(const std::string& path);
 // Also proves that Restore can use it: loads it into `machine`, which is used up. A machine on disk
 // loads into TMPDIR, and kOverloaded says that this has failed. Of `options`, only `machine_level`

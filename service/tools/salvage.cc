@@ -44,8 +44,8 @@ Result<SnapshotInfo> RestoreNewestSnapshot(const std::filesystem::path& folder, 
   std::optional<storage::SnapshotReader> newest;
   for (const std::string& name :
        storage::ListDirectory(folder).value_or(std::vector<std::string>{})) {
-    auto file = storage::detail::OpenBackupFile(folder / name);
-    if (file && file->snapshot().bytes > 0 &&
+    auto file = storage::SnapshotReader::Open(folder / name);
+    if (file && file->CheckState().ok() && file->snapshot().bytes > 0 &&
         (!newest || file->snapshot().mark > newest->snapshot().mark))
       newest.emplace(*std::move(file));
   }

@@ -7,8 +7,6 @@
 namespace paxos::service::detail {
 namespace {
 
-constexpr std::string_view kNameOfFacts = "salvaged";
-
 // A server leaves the digest out of a backup (paxos/session/backups.h). So a file with one was
 // salvaged, and its last slots may never have been chosen.
 bool IsSalvaged(const SnapshotInfo& state) { return state.position.digest != 0; }
@@ -19,7 +17,7 @@ Status ReadFacts(const std::string& path, StateFacts& facts) {
   const Result<std::string> trailer = file ? file->ReadTrailer() : file.error();
   if (!trailer) return trailer.error();
   if (trailer->empty()) return Status::Ok();
-  const auto stored = storage::Unseal<StateFacts>(kNameOfFacts, *trailer);
+  const auto stored = storage::Unseal<StateFacts>(storage::detail::kTrailerSeal, *trailer);
   if (!stored) return stored.error().Annotate("the end of " + path);
   facts = *stored;
   return Status::Ok();
@@ -45,7 +43,7 @@ StateCandidate ReadBackupCandidate(const std::string& path) {
 
 Status AppendFacts(const std::string& path, const SnapshotInfo& state, const StateFacts& facts) {
   std::string sealed;
-  storage::SealTo(kNameOfFacts, facts, &sealed);
+  storage::SealTo(storage::detail::kTrailerSeal, facts, &sealed);
   return storage::detail::AppendTrailer(path, state, sealed);
 }
 

@@ -205,10 +205,28 @@ Result<std::string> SnapshotReader::Read(std::uint64_t offset, std::size_t bytes
   return state;
 }
 
+Status SnapshotReader::CheckState() {
+  std::uint32_t checksum = 0;
+  for (std::uint64_t offset = 0; offset < snapshot_.bytes; offset += kBlockBytes) {
+    const Result<std::string> block = Read(offset, kBlockBytes);
+    if (!block) return block.error();
+    checksum = Crc32c(*block, checksum);
+  }
+  if (checksum == snapshot_.checksum) return Status::Ok();
+  return {ErrorCode::kDamaged, "the checksum of the whole is wrong"};
+}
+
 Result<std::string> SnapshotReader::ReadTrailer() {
-  const auto trailer = file_.ReadAt(OffsetOfTrailer(snapshot_), kTrailerBytesMax);
+  const std::uint64_t end = OffsetOfTrailer(snapshot_);
+  Result<std::string_view> trailer = file_.ReadAt(end, 1);  // most files need no large buffer
+  if (trailer && !trailer->empty()) trailer = file_.ReadAt(end, kTrailerBytesMax);
   if (!trailer) return trailer.error();
-  return std::string(*trailer);
+  const Result<Seal> seal = CheckSeal(detail::kTrailerSeal, *trailer);
+  if (trailer->empty() || seal || seal.error().code() == ErrorCode::kForeign)
+    return std::string(*trailer);
+  return Status(ErrorCode::kDamaged,
+                "it is padded, or its end is damaged: the backup is in its first " +
+                    std::to_string(end) + " bytes");
 }
 
 Status detail::AppendTrailer(const std::string& path, const SnapshotInfo& snapshot,
@@ -223,14 +241,10 @@ Result<SnapshotReader> detail::OpenBackupFile(const std::string& path) {
   if (!file && file.error().code() == ErrorCode::kDamaged)
     return Status(ErrorCode::kDamaged, path + " is no backup, or its beginning is damaged");
   if (!file) return file;
-  std::uint32_t checksum = 0;
-  for (std::uint64_t offset = 0; offset < file->snapshot().bytes; offset += kBlockBytes) {
-    const Result<std::string> block = file->Read(offset, kBlockBytes);
-    if (!block) return block.error().Annotate(path);
-    checksum = Crc32c(*block, checksum);
-  }
-  if (checksum == file->snapshot().checksum) return file;
-  return Status(ErrorCode::kDamaged, path + ": the checksum of the whole is wrong");
+  const Result<std::string> trailer = file->ReadTrailer();
+  if (Status whole = trailer ? file->CheckState() : trailer.error(); !whole.ok())
+    return whole.Annotate(path);
+  return file;
 }
 
 Result<detail::BackupFile> detail::ReadBackupFile(const std::string& path) {

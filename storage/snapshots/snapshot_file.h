@@ -13,7 +13,8 @@
 // A SnapshotInfo with many members needs more room. The header then takes a multiple of 4096 bytes,
 // and a length of 65535 or more is written as ff ff and a u32.
 //
-// A backup may have a *trailer* after its last block, which no release needs to load the state.
+// A backup may have a sealed *trailer* after its last block, which no release needs to load the
+// state.
 #pragma once
 
 #include <cstdint>
@@ -70,7 +71,9 @@ class SnapshotReader {
   [[nodiscard]] const SnapshotInfo& snapshot() const { return snapshot_; }
   // The state from byte `offset` on, at most `bytes_max`. kDamaged: a block is missing or wrong.
   Result<std::string> Read(std::uint64_t offset, std::size_t bytes_max);
-  // Empty if there is none. It is not checked.
+  // Reads all of the state. kDamaged: a block or the checksum of the whole is wrong.
+  Status CheckState();
+  // Empty if there is none. kDamaged: something else follows the state.
   Result<std::string> ReadTrailer();
 
  private:
@@ -82,6 +85,8 @@ class SnapshotReader {
 };
 
 namespace detail {
+
+inline constexpr std::string_view kTrailerSeal = "salvaged";
 
 struct BackupFile {
   SnapshotInfo snapshot{};

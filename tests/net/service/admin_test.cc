@@ -127,6 +127,18 @@ TEST_F(ServiceAdminTest, RestoreRefusesWhatItCannotUseAndMakesNothing) {
   EXPECT_FALSE(fs::exists(OptionsOf('a').directory));
 }
 
+TEST_F(ServiceAdminTest, APaddedBackupIsRefusedUntilItIsCutToTheSizeThatTheErrorGives) {
+  BackUpAndLose("a");
+  const std::uintmax_t size = fs::file_size(file_);
+  for (const std::uintmax_t padding : {1U, 512U, 1U << 30}) {
+    fs::resize_file(file_, size + padding);
+    EXPECT_TRUE(Says(MessageOf(CheckBackup(file_)), "first " + std::to_string(size) + " bytes"));
+    EXPECT_EQ(RestoreOne('a', "a").code(), ErrorCode::kDamaged);
+  }
+  fs::resize_file(file_, size);
+  EXPECT_EQ(RestoreOne('a', "a"), Status::Ok());
+}
+
 TEST_F(ServiceAdminTest, NeitherAFailedBackupNorARestoreOverwritesAnything) {
   BackUpAndLose("a");
   EXPECT_FALSE(
