@@ -22,14 +22,10 @@ Result<std::shared_ptr<HostedGroup>> HostGroups::Take(const std::string& name,
     return Status(ErrorCode::kConflict, "it is in use on this host: destroy its Service first");
   if (check_room) {
     if (is_stopping_) return Status(ErrorCode::kUnavailable, "the host was stopped");
-    std::size_t groups = 1;
-    std::size_t on_trunks = group->is_on_trunks() ? 1 : 0;
-    for (const auto& [other, taken] : taken_) {
-      if (!taken.counts) continue;
-      ++groups;
-      if (taken.group != nullptr && taken.group->is_on_trunks()) ++on_trunks;
-    }
-    if (Status room = check_room(groups, on_trunks); !room.ok()) return room;
+    const std::size_t on_trunks = on_trunks_ + (group->is_on_trunks() ? 1 : 0);
+    if (Status room = check_room(counted_ + 1, on_trunks); !room.ok()) return room;
+    ++counted_;
+    on_trunks_ = on_trunks;
   }
   taken_[name] = {group.get(), check_room != nullptr};
   return std::shared_ptr<HostedGroup>(group.release(),
@@ -50,10 +46,13 @@ void HostGroups::Release(const std::string& name, std::unique_ptr<HostedGroup> g
     if (notes_.contains(name) && notes_[name].verdict.state == ServerState::kStopped)
       notes_[name].verdict = end;
   }
+  const bool is_on_trunks = group->is_on_trunks();
   lock.unlock();
   group.reset();
   lock.lock();
-  taken_.erase(name);
+  if (!taken_.extract(name).mapped().counts) return;
+  --counted_;
+  if (is_on_trunks) --on_trunks_;
 }
 
 void HostGroups::Note(const ReplicaInfo& replica) {

@@ -73,6 +73,8 @@ class HostGroups : public std::enable_shared_from_this<HostGroups> {
   mutable std::mutex mutex_;
   std::condition_variable stopping_;
   std::map<std::string, Taken> taken_;
+  std::size_t counted_ = 0;    // of `taken_`
+  std::size_t on_trunks_ = 0;  // of those that count
   std::map<std::string, ReplicaInfo> notes_;
   ServerMetrics past_ = HostMetrics{}.past;
   std::uint64_t failures_ = 0;

@@ -369,6 +369,19 @@ TEST_F(HostTest, RefusesGroupsBeyondItsLimits) {
   EXPECT_EQ(StartGroup('a', "two"), Status::Ok());
 }
 
+TEST_F(HostTest, OnlyTheGroupsThatRunTakeRoom) {
+  host_options_.groups_max = 2;
+  FoundGroup("one", "a");
+  for (const std::string group : {"two", "three", "four"})
+    ASSERT_EQ(Init('a', group, "a"), Status::Ok());
+  ASSERT_EQ(StartGroup('a', "two"), Status::Ok());
+  EXPECT_EQ(StartGroup('a', "three").code(), ErrorCode::kOverloaded);
+  groups_.erase({'a', "two"});
+  ASSERT_EQ(HostOf('a').Delete("two"), Status::Ok());
+  EXPECT_EQ(StartGroup('a', "three"), Status::Ok());
+  EXPECT_EQ(StartGroup('a', "four").code(), ErrorCode::kOverloaded);
+}
+
 TEST_F(HostTest, RefusesClientsBeyondItsLimitUntilOneLeaves) {
   host_options_.clients_max = 6;
   FoundGroup("one", "a");
