@@ -17,6 +17,7 @@ class IncomingBackup {
  public:
   explicit IncomingBackup(std::string path) : path_(std::move(path)) {}
   [[nodiscard]] const std::string& path() const { return path_; }
+  [[nodiscard]] bool empty() const { return size_ == 0; }
 
   // Offset 0 begins the file anew.
   Status Write(std::uint64_t offset, std::string_view bytes) {

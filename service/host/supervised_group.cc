@@ -47,9 +47,11 @@ bool IsBarelyBegun(const std::string& directory) {
 }  // namespace
 
 SupervisedGroup::SupervisedGroup(std::string name, const Launcher& launcher,
-                                 storage::detail::ThreadPool& pool)
+                                 storage::detail::ThreadPool& pool,
+                                 std::function<void()> after_own_step)
     : name_(std::move(name)),
       launcher_(launcher),
+      after_own_step_(std::move(after_own_step)),
       worker_(std::make_shared<storage::Worker>(&pool)),
       backup_(host().directory.IncomingPathOf(name_)) {}
 
@@ -60,6 +62,11 @@ std::shared_ptr<Service> SupervisedGroup::service() const {
   return service_;
 }
 
+bool SupervisedGroup::IsGone() const {
+  return service() == nullptr && ended_ == nullptr && backup_.empty() && planned_in_ != life_ &&
+         !host().groups.Describe(name_);
+}
+
 template <class Argument>
 std::function<void(const Argument&)> SupervisedGroup::Then(
     void (SupervisedGroup::*step)(const Argument&)) {
@@ -67,13 +74,18 @@ std::function<void(const Argument&)> SupervisedGroup::Then(
     if (const auto worker = weak.lock())
       worker->Do([this, step, life, argument] {
         if (life == life_) (this->*step)(argument);
+        after_own_step_();
       });
   };
 }
 
 void SupervisedGroup::Later(Duration pause, void (SupervisedGroup::*step)()) {
+  planned_in_ = life_;
   worker_->DoAfter(std::chrono::ceil<std::chrono::milliseconds>(pause), [this, step, life = life_] {
-    if (life == life_) (this->*step)();
+    if (life != life_) return;
+    planned_in_.reset();
+    (this->*step)();
+    after_own_step_();
   });
 }
 

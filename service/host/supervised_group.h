@@ -10,6 +10,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "service/files/setup.h"
@@ -22,8 +23,10 @@ namespace paxos::service::detail {
 
 class SupervisedGroup {
  public:
-  // Both must outlive it.
-  SupervisedGroup(std::string name, const Launcher& launcher, storage::detail::ThreadPool& pool);
+  // `launcher` and `pool` must outlive it. `after_own_step` is called on its worker, after each
+  // step that nobody has ordered.
+  SupervisedGroup(std::string name, const Launcher& launcher, storage::detail::ThreadPool& pool,
+                  std::function<void()> after_own_step);
   ~SupervisedGroup() { worker_->Join(); }
   SupervisedGroup(const SupervisedGroup&) = delete;
   SupervisedGroup& operator=(const SupervisedGroup&) = delete;
@@ -56,6 +59,8 @@ class SupervisedGroup {
   }
   // Says whether the register has ended the instance that this host has.
   bool SetAsideIfEnded();
+  // It has no directory, holds nothing and plans nothing, so a new object can take its place.
+  [[nodiscard]] bool IsGone() const;
 
  private:
   using Preparation = std::function<Status(const LaunchOptions& taken, ServiceMachine& machine)>;
@@ -87,13 +92,15 @@ class SupervisedGroup {
 
   const std::string name_;
   const Launcher& launcher_;
+  const std::function<void()> after_own_step_;
   // Callbacks hold it weakly, since the program may keep a Service beyond its host.
   const std::shared_ptr<storage::Worker> worker_;
   IncomingBackup backup_;
   const SalvagedReplica salvaged_{name_, launcher_};
-  std::vector<std::string> moved_;  // by a Readdress
-  NodeId founded_{};                // the founder that this process has made
-  std::uint64_t life_ = 0;          // grows when what was planned no longer applies
+  std::vector<std::string> moved_;           // by a Readdress
+  NodeId founded_{};                         // the founder that this process has made
+  std::uint64_t life_ = 0;                   // grows when what was planned no longer applies
+  std::optional<std::uint64_t> planned_in_;  // the life of the step that Later has planned
   MemberInfo self_;
   NodeId lost_read_replica_{};  // whose place this one takes, while the group may still list it
   Instant started_{};

@@ -28,9 +28,27 @@ void Supervisor::Post(const std::string& group, Step step,
                       std::function<void(const Status&)> then) {
   const paxos::detail::MutexLock lock(mutex_);
   if (is_closed_) return;
-  SupervisedGroup& found = groups_.try_emplace(group, group, launcher_, pool_).first->second;
-  found.worker().Do(
-      [&found, step = std::move(step), then = std::move(then)] { then(step(found)); });
+  Entry& entry = groups_[group];
+  if (entry.group == nullptr)
+    entry.group = std::make_unique<SupervisedGroup>(group, launcher_, pool_,
+                                                    [this, group] { DropIfGone(group, 0); });
+  ++entry.posted;
+  entry.group->worker().Do(
+      [this, group, &found = *entry.group, step = std::move(step), then = std::move(then)] {
+        then(step(found));
+        DropIfGone(group, 1);
+      });
+}
+
+void Supervisor::DropIfGone(const std::string& name, std::size_t ended_posts) {
+  const paxos::detail::MutexLock lock(mutex_);
+  const auto found = groups_.find(name);
+  Entry& entry = found->second;
+  entry.posted -= ended_posts;
+  if (is_closed_ || entry.posted > 0 || !entry.group->IsGone()) return;
+  entry.group->worker().Stop();
+  sweeper_.Do([gone = std::shared_ptr(std::move(entry.group))] {});
+  groups_.erase(found);
 }
 
 Status Supervisor::Run(const std::string& group, Step step) {
@@ -48,7 +66,7 @@ Status Supervisor::Run(const std::string& group, Step step) {
 std::shared_ptr<Service> Supervisor::ServiceOf(const std::string& group) const {
   const paxos::detail::MutexLock lock(mutex_);
   const auto found = groups_.find(group);
-  return found != groups_.end() ? found->second.service() : nullptr;
+  return found != groups_.end() ? found->second.group->service() : nullptr;
 }
 
 void Supervisor::Close() {
@@ -56,13 +74,13 @@ void Supervisor::Close() {
   paxos::detail::MutexLock lock(mutex_);
   is_closed_ = true;
   workers.reserve(groups_.size());
-  for (auto& [name, group] : groups_) workers.emplace_back(&group.worker())->Stop();
+  for (auto& [name, entry] : groups_) workers.emplace_back(&entry.group->worker())->Stop();
   lock.unlock();
   for (storage::Worker* worker : workers) worker->Join();
 }
 
 void Supervisor::DropGroups() {
-  std::map<std::string, SupervisedGroup> gone;  // outlives the lock
+  std::map<std::string, Entry> gone;  // outlives the lock
   const paxos::detail::MutexLock lock(mutex_);
   gone.swap(groups_);
 }

@@ -33,11 +33,20 @@ class Supervisor {
   void DropGroups();
 
  private:
+  struct Entry {
+    std::unique_ptr<SupervisedGroup> group{};
+    std::size_t posted = 0;  // steps that have not ended
+  };
+
+  // On the group's worker, as the last thing that a step does.
+  void DropIfGone(const std::string& name, std::size_t ended_posts);
+
   const Launcher& launcher_;
   storage::detail::ThreadPool pool_;
   mutable paxos::detail::Mutex mutex_;
-  std::map<std::string, SupervisedGroup> groups_ PAXOS_GUARDED_BY(mutex_);  // until DropGroups
+  std::map<std::string, Entry> groups_ PAXOS_GUARDED_BY(mutex_);
   bool is_closed_ PAXOS_GUARDED_BY(mutex_) = false;
+  storage::Worker sweeper_{&pool_};  // destroys groups, which their own workers cannot
 };
 
 }  // namespace paxos::service::detail

@@ -1,7 +1,10 @@
+#include <malloc.h>
+
 #include <fstream>
 
 #include "quorate/admin.h"
 #include "service/common/names.h"
+#include "service/host/host_link.h"
 #include "tests/net/service/fleet.h"
 
 namespace paxos::service::admin_client_test {
@@ -23,6 +26,19 @@ class AdminClientTest : public FleetTest {
     HostOf(host);
   }
 };
+
+// A name whose directory has gone is in the same state. Each would keep more than 1,000 bytes.
+TEST_F(AdminClientTest, AHostKeepsNothingForANameWithoutADirectory) {
+  constexpr std::size_t kNames = 2000;
+  const auto in_use = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };
+  HostOf('a');
+  detail::HostLink link(ClientAddress('a'), nullptr, kPatience);
+  ASSERT_TRUE(link.Ask({"first", detail::EraseSetAside{}}));
+  const std::size_t before = in_use();
+  for (std::size_t i = 0; i < kNames; ++i)
+    ASSERT_TRUE(link.Ask({std::to_string(i), detail::EraseSetAside{}}));
+  EXPECT_TRUE(Eventually([&] { return in_use() < before + 200 * kNames; }));
+}
 
 TEST_F(AdminClientTest, EndsAnInterruptedFoundingWithItsFirstFounders) {
   ASSERT_EQ(Init('a', "one", "ad"), Status::Ok());
