@@ -30,6 +30,13 @@ Seal seal_internal::Close(std::string_view name, std::string* sealed) {
   return seal;
 }
 
+std::string SealEncoded(std::string_view name, std::string_view encoded) {
+  std::string sealed(kSealBytes, '\0');
+  sealed += encoded;
+  seal_internal::Close(name, &sealed);
+  return sealed;
+}
+
 Result<Seal> CheckSeal(std::string_view name, std::string_view sealed) {
   if (sealed.size() < kSealBytes) {
     return Status(ErrorCode::kDamaged, "only " + std::to_string(sealed.size()) + " bytes");

@@ -35,6 +35,9 @@ Seal SealTo(std::string_view name, const T& value, std::string* sealed) {
   return seal_internal::Close(name, sealed);
 }
 
+// What SealTo makes of the value that has this encoding.
+std::string SealEncoded(std::string_view name, std::string_view encoded);
+
 // The seal that `sealed` carries, once it is shown to be right. kDamaged if it is not, kForeign if
 // a later version of the format wrote it.
 Result<Seal> CheckSeal(std::string_view name, std::string_view sealed);

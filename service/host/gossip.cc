@@ -20,9 +20,7 @@ constexpr std::chrono::seconds kBetweenBusyRounds{1};
 constexpr std::size_t kHostsPerRound = 8;
 constexpr std::size_t kReplacedHostsAtOnce = 16;
 
-bool IsReplaced(const std::string& /*group*/, const InstanceRecord& record) {
-  return record.fate == Fate::kReplaced;
-}
+bool IsAny(const std::string& /*group*/, const InstanceRecord& /*record*/) { return true; }
 
 }  // namespace
 
@@ -39,9 +37,9 @@ void Gossip::Start() {
   const auto is_alive = [](const std::string& /*group*/, const InstanceRecord& record) {
     return record.IsAlive();
   };
-  const bool is_told = ExchangeWithAll(HomesOf(is_alive), kListeningAtStart);
-  if (!is_told && has_port_ && !host_.groups.empty() &&
-      !host_.known.current()->known.groups().empty())
+  const bool is_told =
+      ExchangeWithAll(HomesIn(host_.known.current()->known.Unpack(), is_alive), kListeningAtStart);
+  if (!is_told && has_port_ && !host_.groups.empty() && host_.known.current()->known.size() > 0)
     std::this_thread::sleep_for(end - net::Now());
   has_listened_ = true;
   OnRegisterChanged();
@@ -58,7 +56,7 @@ void Gossip::Stop() {
 }
 
 void Gossip::OnRegisterChanged() try {
-  if (HomesOf(IsReplaced).empty()) return;
+  if (HomesOfReplaced(IsAny).empty()) return;
   const std::lock_guard lock(mutex_);
   if (is_ending_) return;
   if (!caller_) caller_.emplace(nullptr, "q-gossip");
@@ -74,13 +72,13 @@ void Gossip::CallReplacedHosts() {
     const std::lock_guard lock(mutex_);
     return exchanged_.contains(address) && exchanged_.at(address).first == digest;
   };
-  if (!has_port_ || std::ranges::all_of(HomesOf(IsReplaced), is_told)) return;
+  if (!has_port_ || std::ranges::all_of(HomesOfReplaced(IsAny), is_told)) return;
   caller_->DoAfter(kBetweenCallsOfReplaced, [this] { CallReplacedHosts(); });
   const Addresses own = host_.groups.Names();
-  const auto has_heir_here = [&](const std::string& group, const InstanceRecord& record) {
-    return IsReplaced(group, record) && std::ranges::binary_search(own, group);
+  const auto has_heir_here = [&](const std::string& group, const InstanceRecord& /*record*/) {
+    return std::ranges::binary_search(own, group);
   };
-  for (const std::string& address : HomesOf(has_heir_here))
+  for (const std::string& address : HomesOfReplaced(has_heir_here))
     if (!is_told(address) && !calls_.contains(address) && calls_.size() < kReplacedHostsAtOnce)
       BeginCall(address);
 }
@@ -101,7 +99,10 @@ void Gossip::RunRound() {
   const bool is_founding = NoteOwnGroups();
   after_noting_();
   host_.known.Save();  // the last write may have failed
-  Addresses addresses = HomesOf([](const auto& /*group*/, const auto& /*record*/) { return true; });
+  const auto noted = host_.known.current();
+  if (std::exchange(digest_of_homes_, noted->digest) != noted->digest)
+    homes_ = HomesIn(noted->known.Unpack(), IsAny);
+  Addresses addresses = homes_;
   std::rotate(addresses.begin(), std::ranges::upper_bound(addresses, last_address_),
               addresses.end());
   addresses.resize(std::min(addresses.size(), kHostsPerRound));
@@ -124,9 +125,11 @@ bool Gossip::NoteOwnGroups() {
   return is_founding;
 }
 
-Gossip::Addresses Gossip::HomesOf(const Filter& counts) const {
-  const auto version = host_.known.current();
-  const Register& known = version->known;
+Gossip::Addresses Gossip::HomesOfReplaced(const Filter& counts) const {
+  return HomesIn(host_.known.current()->known.retired_and_replaced(), counts);
+}
+
+Gossip::Addresses Gossip::HomesIn(const Register& known, const Filter& counts) const {
   std::set<std::string> addresses;
   for (const auto& [group, instances] : known.groups()) {
     for (const auto& [key, record] : instances) {
@@ -162,11 +165,12 @@ bool Gossip::ExchangeWith(const std::string& address, Instant deadline) {
   std::unique_lock lock(mutex_);
   if (!is_of_fleet && (!exchanged_.contains(address) || exchanged_.at(address) != digests)) {
     lock.unlock();
+    const Register known = ours->known.Unpack();
     const Result<Register> theirs =
-        link.Exchange(ours->known, {.is_from_host = true, .wants_register = true});
+        link.Exchange(known, {.is_from_host = true, .wants_register = true});
     if (!theirs && theirs.error().code() != ErrorCode::kForeign) return false;
-    is_of_fleet = theirs && ours->known.IsOfSameFleet(*theirs) &&
-                  host_.known.Merge(Believed(*theirs, link.holder(), ours->known)).ok();
+    is_of_fleet = theirs && known.IsOfSameFleet(*theirs) &&
+                  host_.known.Merge(Believed(*theirs, link.holder(), known)).ok();
     lock.lock();
   }
   exchanged_[address] = digests;

@@ -53,7 +53,8 @@ class Gossip {
   bool NoteOwnGroups();
   void CallReplacedHosts();
   void BeginCall(const std::string& address);
-  [[nodiscard]] Addresses HomesOf(const Filter& counts) const;
+  [[nodiscard]] Addresses HomesIn(const Register& known, const Filter& counts) const;
+  [[nodiscard]] Addresses HomesOfReplaced(const Filter& counts) const;
   // These say whether a host of this fleet has answered that has listened at its own start.
   bool ExchangeWithAll(const Addresses& addresses, Duration limit);
   bool ExchangeWith(const std::string& address, Instant deadline);
@@ -64,6 +65,8 @@ class Gossip {
   std::shared_ptr<const net::Tls> tls_;
   std::atomic<bool> has_listened_ = false;
   std::atomic<bool> is_ending_ = false;
+  Addresses homes_;                    // of all instances
+  std::uint64_t digest_of_homes_ = 0;  // of the register that `homes_` are from
   std::string last_address_;           // of the last round
   std::map<std::string, Call> calls_;  // of `caller_`, by address
 

@@ -204,7 +204,8 @@ class Host::Running {
   void RefuseRetired() {
     const paxos::detail::MutexLock lock(refusing_);
     const auto version = known_.current();
-    retired_->Set(version->known.retired_hosts(), version->known.retired_users());
+    const detail::Register& known = version->known.retired_and_replaced();
+    retired_->Set(known.retired_hosts(), known.retired_users());
   }
 
   void EndWhatHasEnded() {

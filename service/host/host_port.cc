@@ -171,11 +171,10 @@ void HostPort::Exchange(Visitor& visitor, const ExchangeRegisters& request) {
   const Result<Register> told = request.news.empty() ? Register{} : Register::Parse(request.news);
   if (!told) return visitor.Answer(told.error());
   const net::Certified& who = visitor.who();
-  const auto before = host_.known.current();
-  const Register news = Believed(*told, who, before->known);
+  const Register ours = request.news.empty() ? Register{} : host_.known.current()->known.Unpack();
+  const Register news = Believed(*told, who, ours);
   const bool is_host = request.is_from_host || !who.host.empty();
-  if (is_host && (request.wants_register || !request.news.empty()) &&
-      !before->known.IsOfSameFleet(news))
+  if (is_host && (request.wants_register || !request.news.empty()) && !ours.IsOfSameFleet(news))
     return visitor.Answer({ErrorCode::kForeign, "the two hosts have never shared a group"});
   if (Status merged = host_.known.Merge(news); !merged.ok()) return visitor.Answer(merged);
   const auto after = host_.known.current();
@@ -184,7 +183,8 @@ void HostPort::Exchange(Visitor& visitor, const ExchangeRegisters& request) {
         {ErrorCode::kNotPermitted, "retiring takes a certificate that names all groups"});
   std::string known;
   if (request.wants_register)
-    known = after->known.IsAllNamedBy(who) ? after->bytes : Encode(after->known.Within(who));
+    known = after->known.IsAllNamedBy(who) ? after->known.bytes()
+                                           : Encode(after->known.Unpack().Within(who));
   if (is_host || request.news.empty())
     return visitor.Answer(Status::Ok(),
                           {.register_digest = after->digest, .has_listened = has_listened_},

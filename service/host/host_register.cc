@@ -11,11 +11,10 @@ namespace {
 
 constexpr const char* kRegisterSeal = "register";
 
-std::shared_ptr<const HostRegister::Version> VersionOfRegister(Register known) {
-  std::string bytes = Encode(known);
-  const std::uint64_t digest = DigestOfRegister(bytes);
+std::shared_ptr<const HostRegister::Version> VersionOfRegister(PackedRegister known) {
+  const std::uint64_t digest = DigestOfRegister(known.bytes());
   return std::make_shared<const HostRegister::Version>(
-      HostRegister::Version{std::move(known), std::move(bytes), digest});
+      HostRegister::Version{std::move(known), digest});
 }
 
 Result<Register> ReadRegister(const std::string& path) {
@@ -37,10 +36,10 @@ HostRegister::HostRegister(std::string path, storage::detail::ThreadPool& pool, 
       writer_(&pool) {}
 
 Status HostRegister::Load() {
-  Result<Register> stored = ReadRegister(path_);
+  const Result<Register> stored = ReadRegister(path_);
   if (stored) {
     const paxos::detail::MutexLock lock(mutex_);
-    saved_ = current_ = VersionOfRegister(*std::move(stored));
+    saved_ = current_ = VersionOfRegister(PackedRegister().MergedWith(*stored));
     return Status::Ok();
   }
   const Status& why = stored.error();
@@ -61,10 +60,8 @@ std::shared_ptr<const HostRegister::Version> HostRegister::current() const {
 Status HostRegister::Merge(const Register& news) {
   for (std::shared_ptr<const Version> before = current(); !before->known.Includes(news);
        before = current()) {
-    Register merged = before->known;
-    merged.Merge(news);
-    const std::shared_ptr<const Version> after = VersionOfRegister(std::move(merged));
-    if (after->bytes.size() > kRegisterBytesMax)
+    const std::shared_ptr<const Version> after = VersionOfRegister(before->known.MergedWith(news));
+    if (after->known.bytes().size() > kRegisterBytesMax)
       return {ErrorCode::kConflict, "the register would be larger than 4 MiB"};
     paxos::detail::MutexLock lock(mutex_);
     if (current_ != before) continue;
@@ -92,8 +89,7 @@ void HostRegister::Close() {
 Status HostRegister::Write() {
   const std::shared_ptr<const Version> version = current();
   if (version == saved_) return Status::Ok();
-  std::string sealed;
-  storage::SealTo(kRegisterSeal, version->known, &sealed);
+  const std::string sealed = storage::SealEncoded(kRegisterSeal, version->known.bytes());
   const Status written = storage::ReplaceFile(path_, sealed).Annotate("the register is not saved");
   if (written.ok()) saved_ = version;
   if (!std::exchange(is_failing_, !written.ok()) && !written.ok())

@@ -1,4 +1,4 @@
-// A host's own register (fleet/register.h), and its file. Any thread may call it.
+// A host's own register (files/register.h), and its file. Any thread may call it.
 #pragma once
 
 #include <functional>
@@ -6,7 +6,7 @@
 #include <string>
 
 #include "net/service/log.h"
-#include "service/files/register.h"
+#include "service/host/packed_register.h"
 #include "storage/worker.h"
 
 namespace paxos::service::detail {
@@ -15,8 +15,7 @@ class HostRegister {
  public:
   // It never changes, so it is read without a lock.
   struct Version {
-    Register known{};
-    std::string bytes{};
+    PackedRegister known{};
     std::uint64_t digest = 0;
   };
 

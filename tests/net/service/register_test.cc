@@ -6,6 +6,7 @@
 #include "service/common/epoch.h"
 #include "service/common/names.h"
 #include "service/host/host_claims.h"
+#include "service/host/packed_register.h"
 
 namespace paxos::service::detail::register_test {
 namespace {
@@ -26,7 +27,7 @@ Register Merged(Register one, const Register& other) {
   return one;
 }
 
-Register Draw(Random& random) {
+Register Draw(Random& random, const std::string& group = "g") {
   Register known;
   for (std::uint64_t left = random.Below(4); left > 0; --left) {
     InstanceRecord record =
@@ -34,7 +35,7 @@ Register Draw(Random& random) {
     record.homes.begin()->second.has_deleted = random.Chance(1, 4);
     const std::uint64_t id = random.Below(3);
     // What was known of an instance before it had its id is not kept.
-    known.Note("g", Key(1 + random.Below(2), id), id == 0 ? InstanceRecord{record.fate} : record);
+    known.Note(group, Key(1 + random.Below(2), id), id == 0 ? InstanceRecord{record.fate} : record);
   }
   if (random.Chance(1, 4)) known.RetireHost(random.Chance(1, 2) ? "a" : "b");
   return known;
@@ -52,6 +53,39 @@ TEST(RegisterTest, TheOrderOfMergesDoesNotMatter) {
     ASSERT_EQ(a.Includes(b), Merged(a, b) == a);
     ASSERT_EQ(*Register::Parse(Encode(a)), a);
   }
+}
+
+TEST(PackedRegisterTest, N1_SaysWhatARegisterSaysAfterTheSameMerges) {
+  Random random(1);
+  Register plain;
+  PackedRegister packed;
+  const auto draw_name = [&] { return std::to_string(random.Below(200)); };
+  for (int i = 0; i < 500; ++i) {
+    Register news = Draw(random, draw_name());
+    news.Merge(Draw(random, draw_name()));
+    if (random.Chance(1, 100)) news.RetireUser(draw_name());
+    ASSERT_EQ(packed.Includes(news), plain.Includes(news));
+    plain.Merge(news);
+    packed = packed.MergedWith(news);
+    ASSERT_EQ(packed.bytes(), Encode(plain));
+    const std::string name = draw_name();
+    const InstanceKey key = Key(1, random.Below(3));
+    ASSERT_EQ(packed.InstancesOf(name), plain.InstancesOf(name));
+    ASSERT_EQ(packed.HasEnded(name, key), plain.HasEnded(name, key));
+  }
+  EXPECT_GT(packed.size(), 127U);  // so the count has grown to two bytes
+  EXPECT_EQ(packed.Unpack(), plain);
+}
+
+TEST(PackedRegisterTest, KeepsAnInstanceAtHandOnlyWhileItsFateIsReplaced) {
+  const Register replaced = With("g", Key(1, 1), On("a", Fate::kReplaced));
+  const PackedRegister packed =
+      PackedRegister().MergedWith(replaced).MergedWith(With("h", Key(2, 2), On("a")));
+  EXPECT_EQ(packed.retired_and_replaced(), replaced);
+  EXPECT_EQ(packed.MergedWith(With("g", Key(1, 1), On("a", Fate::kDeleted))).retired_and_replaced(),
+            Register{});
+  EXPECT_TRUE(packed.IsAllNamedBy({.groups = {"g", "h"}}));
+  EXPECT_FALSE(packed.IsAllNamedBy({.groups = {"g"}}));
 }
 
 TEST(RegisterTest, AnEndIsFinalAndTheNewestHomesCount) {
