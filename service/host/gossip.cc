@@ -17,6 +17,7 @@ constexpr std::chrono::seconds kCallOfReplacedMax{3};
 constexpr std::chrono::seconds kGossipRoundMax{10};
 constexpr std::chrono::seconds kBetweenQuietRounds{5};
 constexpr std::chrono::seconds kBetweenBusyRounds{1};
+constexpr std::chrono::milliseconds kBusyPausePerName{10};
 constexpr std::size_t kHostsPerRound = 8;
 constexpr std::size_t kReplacedHostsAtOnce = 16;
 
@@ -94,6 +95,13 @@ void Gossip::BeginCall(const std::string& address) try {
   calls_.erase(address);
 }
 
+// A round goes over all names, so at a fixed pace the cost of making them would grow with their
+// square.
+std::chrono::milliseconds Gossip::BusyPauseFor(std::size_t names) {
+  return std::clamp<std::chrono::milliseconds>(static_cast<long>(names) * kBusyPausePerName,
+                                               kBetweenBusyRounds, kBetweenQuietRounds);
+}
+
 void Gossip::RunRound() {
   const auto before = host_.known.current();
   const bool is_founding = NoteOwnGroups();
@@ -109,7 +117,8 @@ void Gossip::RunRound() {
   if (!addresses.empty()) last_address_ = addresses.back();
   ExchangeWithAll(addresses, kGossipRoundMax);
   const bool is_busy = is_founding || before != host_.known.current();
-  worker_.DoAfter(is_busy ? kBetweenBusyRounds : kBetweenQuietRounds, [this] { RunRound(); });
+  worker_.DoAfter(is_busy ? BusyPauseFor(noted->known.size()) : kBetweenQuietRounds,
+                  [this] { RunRound(); });
 }
 
 bool Gossip::NoteOwnGroups() {

@@ -34,6 +34,9 @@ class Gossip {
   void Start();
   void Stop();
 
+  // Between the rounds while groups are founded or the register changes.
+  static std::chrono::milliseconds BusyPauseFor(std::size_t names);
+
   // ---- from any thread
   void OnRegisterChanged();
   [[nodiscard]] const std::atomic<bool>& has_listened() const { return has_listened_; }

@@ -5,6 +5,7 @@
 #include "paxos/base/random.h"
 #include "service/common/epoch.h"
 #include "service/common/names.h"
+#include "service/host/gossip.h"
 #include "service/host/host_claims.h"
 #include "service/host/packed_register.h"
 
@@ -119,6 +120,12 @@ TEST(RegisterTest, ASenderIsBelievedOnlyAsFarAsItsCertificateGoes) {
 
 TEST(RegisterTest, RefusesNamesThatCouldLeaveAFolder) {
   EXPECT_FALSE(Register::Parse(Encode(With("../x", Key(1, 1), On("a")))));
+}
+
+TEST(GossipTest, BusyRoundsGetRarerAsTheRegisterGrowsButNeverRarerThanQuietOnes) {
+  EXPECT_EQ(Gossip::BusyPauseFor(0), std::chrono::seconds{1});
+  EXPECT_EQ(Gossip::BusyPauseFor(400), 2 * Gossip::BusyPauseFor(200));
+  EXPECT_EQ(Gossip::BusyPauseFor(30'000), std::chrono::seconds{5});
 }
 
 TEST(EpochTest, N1_FoundersDifferByEpochAndBackupAndTellTheirEpoch) {
