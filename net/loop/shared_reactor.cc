@@ -29,6 +29,8 @@ constexpr Duration kQuickTurnBesidePinned = std::chrono::microseconds{200};
 // What turns may take of a pass, and errands too. Then the trunks are served again.
 constexpr Duration kShareOfPass = std::chrono::milliseconds{5};
 constexpr int kHandlersPerPassMax = 1024;
+// From a chosen slot to the next one there are five.
+constexpr int kSequelsMax = 8;
 
 struct Registration final : boost::asio::io_context::service {
   explicit Registration(boost::asio::io_context& io) : service(io) {}
@@ -100,7 +102,7 @@ class SharedReactor::Passes final : private Reactor::Turns {
     if (tenant->is_pinned_) has_pinned_ = true;
     if (tenant->is_preferred_)
       return preferred().Post([tenant = std::move(tenant)] { tenant->RunTurn(); });
-    turns_.Post([this, tenant = std::move(tenant)] {
+    SequelsOr(turns_).Post([this, tenant = std::move(tenant)] {
       if (tenant->is_pinned_ && !reactor_.is_held_up())
         return reactor_.RunWithStandby([&tenant] { tenant->RunTurn(); });
       if (!has_pinned_ || tenant->is_pinned_)
@@ -113,7 +115,7 @@ class SharedReactor::Passes final : private Reactor::Turns {
   void AddErrand(std::shared_ptr<Tenant> tenant, std::function<void()> work) {
     PAXOS_CHECK("RUNTIME", tenant->errand_pool_ != nullptr);
     tenant->OnErrandAdded();
-    errands_.Post([this, tenant = std::move(tenant), work = std::move(work)]() mutable {
+    SequelsOr(errands_).Post([this, tenant = std::move(tenant), work = std::move(work)]() mutable {
       Place(tenant->errands_, tenant->errand_pool_, [tenant, work = std::move(work)] {
         work();
         tenant->OnErrandOver();
@@ -137,6 +139,12 @@ class SharedReactor::Passes final : private Reactor::Turns {
   }
 
  private:
+  // Beside a pinned tenant, an errand may wait for the disk, so all turns go first.
+  Inbox& SequelsOr(Inbox& usual) {
+    if (own_ != this || has_pinned_ || sequels_left_ == 0) return usual;
+    --sequels_left_;
+    return sequels_;
+  }
   bool HasPinnedWork() { return !reactor_.is_held_up() && !pinned_.IsEmpty(); }
   Inbox& preferred() { return *reactor_.inbox(); }
 
@@ -144,6 +152,7 @@ class SharedReactor::Passes final : private Reactor::Turns {
     LoopThreadMark() = true;
     GatheredWakeups wakeups;
     wakeups_ = &wakeups;
+    own_ = this;
     while (!is_stopped_) reactor_.Step();
   }
 
@@ -162,8 +171,8 @@ class SharedReactor::Passes final : private Reactor::Turns {
   bool PrepareToSleep() noexcept override {
     reactor_.is_held_up() ? wakeups_->SendAndPause() : wakeups_->Send();
     preferred().GoToSleep();
-    return preferred().IsEmpty() && turns_.IsEmpty() && errands_.IsEmpty() && !HasPinnedWork() &&
-           !is_stopped_;
+    return preferred().IsEmpty() && sequels_.IsEmpty() && turns_.IsEmpty() && errands_.IsEmpty() &&
+           !HasPinnedWork() && !is_stopped_;
   }
 
   void RunTurn() noexcept override {
@@ -178,14 +187,22 @@ class SharedReactor::Passes final : private Reactor::Turns {
     RunShareOf(errands_);
   }
 
-  // In the order of their coming, so many groups take the same step in a row. To follow one group
-  // through its steps keeps its data in the cache, but not the code, and is no quicker.
-  static void RunShareOf(Inbox& queue) {
+  void RunShareOf(Inbox& queue) {
     const Stopwatch::time_point end = Stopwatch::now() + kShareOfPass;
-    while (!queue.IsEmpty() && Stopwatch::now() < end) queue.Run(1);
+    for (bool has_time = true; has_time; has_time = Stopwatch::now() < end) {
+      const bool is_sequel = !sequels_.IsEmpty();
+      if (!is_sequel && queue.IsEmpty()) break;
+      if (!is_sequel) sequels_left_ = kSequelsMax;
+      (is_sequel ? sequels_ : queue).Run(1);
+    }
+    sequels_left_ = 0;
   }
 
   [[nodiscard]] bool is_stopped() const override { return is_stopped_; }
+
+  // The reactor whose own thread this is, and how many more steps that may put ahead of the others.
+  static inline thread_local const Passes* own_ = nullptr;
+  static inline thread_local int sequels_left_ = 0;
 
   const Pool turn_pool_;
   // Many tenants may each be a little slow once, as when each writes a line to a slow log.
@@ -196,6 +213,7 @@ class SharedReactor::Passes final : private Reactor::Turns {
   std::atomic<bool> is_stopped_ = false;
   Reactor reactor_;
   // Only preferred() wakes the reactor.
+  Inbox sequels_{[] {}};
   Inbox turns_{[] {}};
   Inbox errands_{[] {}};
   Inbox pinned_{[] {}};

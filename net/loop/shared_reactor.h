@@ -4,6 +4,10 @@
 //
 //   pass:  sockets and timers | turns of trunks | other turns | errands | wake other threads
 //
+// What a turn or an errand asks of its own reactor comes next, for a few steps. So a slot is
+// chosen, applied and answered, and its client's next call is proposed, while the group is in the
+// cache.
+//
 // Turns and errands run the program's code, which may take any time. So each runs under the eyes of
 // the standby. While one holds the thread up, the standby makes the passes, and hands all turns and
 // errands to pools, so a second slow tenant cannot stop it too. A tenant that has been slow stays

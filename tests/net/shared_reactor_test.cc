@@ -94,6 +94,36 @@ TEST_F(SharedReactorTest, QuickTenantsHaveTheirTurnsAndErrandsOnOneThread) {
   EXPECT_NE(ThreadOfErrand(AddTenant(AddReactor(hours{1}))), thread);
 }
 
+TEST_F(SharedReactorTest, WhatATurnAsksForGoesAheadOfOthersButNotForEver) {
+  SharedReactor& reactor = AddReactor(hours{1});
+  Runtime& gate = AddTenant(reactor);
+  Runtime& eager = AddTenant(reactor);
+  Runtime& other = AddTenant(reactor);
+  ThreadOfTurn(eager);
+  ThreadOfTurn(other);
+  std::promise<void> begun;
+  gate.Post(Hang(begun));
+  begun.get_future().wait();
+
+  int errands = 0;
+  bool has_other_run = false;
+  std::promise<void> over;
+  const std::function<void()> again = [&] {
+    has_other_run ? over.set_value() : eager.RunErrandThen([&errands] { ++errands; }, again);
+  };
+  int errands_before_other = 0;
+  eager.Post(again);
+  other.Post([&] {
+    errands_before_other = errands;
+    has_other_run = true;
+  });
+  Release();
+  over.get_future().wait();
+  eager.Finish();
+  EXPECT_GE(errands_before_other, 2);
+  EXPECT_LE(errands_before_other, 8);
+}
+
 TEST_F(SharedReactorTest, ARuntimeOnAnotherContextIsNoTenant) {
   Runtime own;
   EXPECT_EQ(own.tenant(), nullptr);
