@@ -129,8 +129,7 @@ struct Runtime::State final : detail::Reactor::Turns {
   };
 
   const RuntimeOptions options;
-  // Not filled, so an idle loop has little of it in memory.
-  const std::unique_ptr<char[]> read_buffer{new char[options.read_bytes_max]};
+  std::unique_ptr<char[]> read_buffer;  // a group on trunks never needs one
   std::vector<TurnHandler*> handlers;
   std::vector<std::shared_ptr<Flushable>> to_flush;
   std::map<std::pair<Instant, std::uint64_t>, Alarm> timers;
@@ -300,7 +299,7 @@ void Runtime::Hosting::Run(void (State::*turn)()) {
   } catch (...) {
     thrown = std::current_exception();
   }
-  turn_ended_at_ = Now();
+  turn_ended_at_ = detail::LastNow();
   in_turn_.store({}, std::memory_order_relaxed);
   if (!thrown && !state_->stopped) return;
   state_ = nullptr;
@@ -474,7 +473,9 @@ void Runtime::FlushAtTurnEnd(std::shared_ptr<Flushable> flushable) {
 }
 
 std::span<char> Runtime::read_buffer() {
-  return {state_->read_buffer.get(), state_->options.read_bytes_max};
+  const std::size_t bytes = state_->options.read_bytes_max;
+  if (!state_->read_buffer) state_->read_buffer = std::make_unique_for_overwrite<char[]>(bytes);
+  return {state_->read_buffer.get(), bytes};
 }
 
 void Runtime::WhenSlow(std::function<void(const SlowTurn&)> function) {

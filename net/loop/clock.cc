@@ -13,6 +13,8 @@ Duration TimeOn(clockid_t clock) {
   return std::chrono::seconds{time.tv_sec} + std::chrono::nanoseconds{time.tv_nsec};
 }
 
+thread_local KernelClocks last_reading;
+
 // In this order: see KernelClocks.
 KernelClocks ReadInOrder() {
   KernelClocks clocks;
@@ -33,11 +35,12 @@ KernelClocks Correct(const KernelClocks& clocks) {
 // What a thread reads never falls, even if it stands still between two clocks, or if the correction
 // falls just then. An older reading is as good as a thread that stands still afterwards.
 KernelClocks ReadKernelClocks() {
-  thread_local KernelClocks last;
-  const KernelClocks clocks = Correct(ReadWithCare(ReadInOrder, last));
-  if (TimeOf(clocks) >= TimeOf(last)) last = clocks;
-  return last;
+  const KernelClocks clocks = Correct(ReadWithCare(ReadInOrder, last_reading));
+  if (TimeOf(clocks) >= TimeOf(last_reading)) last_reading = clocks;
+  return last_reading;
 }
+
+Instant detail::LastNow() { return TimeOf(last_reading); }
 
 Instant Now() { return TimeOf(ReadKernelClocks()); }
 

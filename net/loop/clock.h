@@ -21,4 +21,9 @@ KernelClocks ReadKernelClocks();
 // (OnBootTime), or how much time is left.
 Instant Now();
 
+namespace detail {
+// What this thread has read last.
+Instant LastNow();
+}  // namespace detail
+
 }  // namespace paxos::net

@@ -146,7 +146,7 @@ void Descriptors::BeginWaits() {
   changed_.clear();
 }
 
-bool Descriptors::HasReady() const { return !ready_->IsEmpty(); }
+bool Descriptors::HasReady() const { return !watched_.empty() && !ready_->IsEmpty(); }
 
 void Descriptors::CallNext() {
   const ReadyQueue::Event event = ready_->Pop();

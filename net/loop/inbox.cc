@@ -86,29 +86,31 @@ void Inbox::Wake() {
 }
 
 bool Inbox::IsEmpty() {
-  if (!running_.empty()) return false;
+  if (next_ < running_.size()) return false;
   const std::lock_guard lock(mutex_);
   return posted_.empty();
 }
 
 void Inbox::Run(std::size_t max) {
-  if (running_.empty()) {
+  if (next_ == running_.size()) {
+    constexpr std::size_t kKeptCapacityMax = 1024;
+    running_.clear();
+    next_ = 0;
+    if (running_.capacity() > kKeptCapacityMax) running_.shrink_to_fit();
     const std::lock_guard lock(mutex_);
     running_.swap(posted_);
   }
-  for (; max > 0 && !running_.empty(); --max) {
-    const auto function = std::move(running_.front());
-    running_.pop_front();
-    function();
-  }
+  for (; max > 0 && next_ < running_.size(); --max) std::exchange(running_[next_++], nullptr)();
 }
 
 // What is dropped may post again.
 void Inbox::Clear() {
   while (!IsEmpty()) {
-    std::deque<std::function<void()>> dropped = std::exchange(running_, {});
+    const auto begun = std::exchange(running_, {});
+    next_ = 0;
+    std::vector<std::function<void()>> waiting;
     const std::lock_guard lock(mutex_);
-    if (dropped.empty()) dropped.swap(posted_);
+    waiting.swap(posted_);
   }
 }
 

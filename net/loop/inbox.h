@@ -8,10 +8,10 @@
 
 #include <atomic>
 #include <cstddef>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <vector>
 
 namespace boost::asio {
 class io_context;
@@ -49,8 +49,9 @@ class Inbox {
   const std::function<void()> wake_;
   std::atomic<bool> is_asleep_ = false;
   std::mutex mutex_;
-  std::deque<std::function<void()>> posted_;   // guarded by mutex_
-  std::deque<std::function<void()>> running_;  // the loop's
+  std::vector<std::function<void()>> posted_;   // guarded by mutex_
+  std::vector<std::function<void()>> running_;  // the loop's, from `next_` on
+  std::size_t next_ = 0;
 };
 
 }  // namespace paxos::net

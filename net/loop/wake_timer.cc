@@ -57,9 +57,10 @@ class WakeTimer::Shared : public std::enable_shared_from_this<Shared> {
 
   void Move(WakeTimer& timer, Instant when) {
     const std::lock_guard lock(mutex_);
-    timers_.erase({std::exchange(timer.when_, when), &timer});
+    timers_.erase({timer.listed_at_, &timer});
+    timer.when_ = when;
     timer.has_fired_ = false;
-    if (when != kNever) timers_.emplace(when, &timer);
+    List(timer, when);
     Arm(when);
   }
 
@@ -70,6 +71,11 @@ class WakeTimer::Shared : public std::enable_shared_from_this<Shared> {
     std::mutex mutex;
     std::weak_ptr<Shared> shared;
   };
+
+  void List(WakeTimer& timer, Instant when) {
+    timer.listed_at_ = when;
+    if (when != kNever) timers_.emplace(when, &timer);
+  }
 
   // Later is no reason for a system call: the timerfd fires early once and is set again then. So it
   // does on a long wait, since the kernel's clock is not this one (TimerSpan). Setting it clears
@@ -92,6 +98,10 @@ class WakeTimer::Shared : public std::enable_shared_from_this<Shared> {
     armed_for_ = kNever;
     for (const Instant now = Now(); !timers_.empty() && timers_.begin()->first <= now;) {
       WakeTimer& due = *timers_.extract(timers_.begin()).value().second;
+      if (const Instant postponed = due.when_; postponed > now) {
+        List(due, postponed);
+        continue;
+      }
       due.has_fired_ = true;
       due.wake_();
     }
@@ -109,8 +119,10 @@ WakeTimer::WakeTimer(boost::asio::io_context& io, std::function<void()> wake)
 
 WakeTimer::~WakeTimer() { shared_->Move(*this, kNever); }
 
+// Most turns postpone it, which is noticed when its old time comes. If it fires just now, the loop
+// gets a needless turn, and sets it again.
 void WakeTimer::Set(Instant when) {
-  if (when != when_ || has_fired_) shared_->Move(*this, when);
+  if (when < when_.exchange(when) || has_fired_) shared_->Move(*this, when);
 }
 
 }  // namespace paxos::net::detail

@@ -36,7 +36,8 @@ class WakeTimer {
 
   const std::shared_ptr<Shared> shared_;
   const std::function<void()> wake_;
-  Instant when_ = kNever;
+  std::atomic<Instant> when_ = kNever;
+  Instant listed_at_ = kNever;  // by `shared_`, and never later than `when_`
   std::atomic<bool> has_fired_ = false;
 };
 

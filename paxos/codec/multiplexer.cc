@@ -18,36 +18,42 @@ struct Multiplexer::Record {
   friend PAXOS_SERIALIZE(Record, channel, opens, credit, end);
 };
 
+const Multiplexer::Channel& Multiplexer::At(ChannelId id) const {
+  const Channel* const channel = channels_.Find(Key{id});
+  PAXOS_CHECK("TRUNK", channel != nullptr, id);
+  return *channel;
+}
+
 // The listener bears twice as many, since it keeps a channel until its owner has seen the end.
 std::optional<ChannelId> Multiplexer::Open(ClusterId cluster) {
   PAXOS_CHECK("TRUNK", side_ == Side::kDialer && cluster != ClusterId{}, cluster);
   if (channels_.size() >= limits_.channels_max) return std::nullopt;
-  Channel& channel = channels_[++last_opened_];
+  Channel& channel = channels_[Key{++last_opened_}];
   channel = {.opens = cluster, .credit = limits_.window_bytes};
   LineUp(brief_, last_opened_, channel);
   return last_opened_;
 }
 
 void Multiplexer::Write(ChannelId id, std::string_view bytes) {
-  Channel& channel = channels_.at(id);
+  Channel& channel = At(id);
   if (channel.their_end != ChannelEnd::kNone) return;
   channel.out.append(bytes);
   LineUp(brief_, id, channel);
 }
 
 Multiplexer::Input Multiplexer::Read(ChannelId id) {
-  Channel& channel = channels_.at(id);
+  Channel& channel = At(id);
   channel.owed += channel.in.size();
   LineUp(brief_, id, channel);
   return {std::exchange(channel.in, {}), channel.their_end};
 }
 
 void Multiplexer::Close(ChannelId id, ChannelEnd why) {
-  Channel& channel = channels_.at(id);
+  Channel& channel = At(id);
   const bool is_unknown_there = channel.opens != ClusterId{} && channel.out.empty();
   if (channel.their_end != ChannelEnd::kNone || is_unknown_there) {
     SetShare(channel, {});
-    channels_.erase(id);
+    channels_.Erase(Key{id});
     return;
   }
   channel.our_end = why;
@@ -95,10 +101,11 @@ void Multiplexer::AppendCrowdMark(std::string* out) {
 }
 
 void Multiplexer::TakeTurn(Line& line, std::string* out) {
-  const auto found = channels_.find(line.front());
+  const ChannelId id = line.front();
   line.pop_front();
-  if (found == channels_.end() || found->second.their_end != ChannelEnd::kNone) return;
-  auto& [id, channel] = *found;
+  Channel* const found = channels_.Find(Key{id});
+  if (found == nullptr || found->their_end != ChannelEnd::kNone) return;
+  Channel& channel = *found;
   const std::size_t bytes = std::min({channel.unsent(), channel.credit, limits_.turn_bytes});
   const Record record{.channel = id,
                       .opens = std::exchange(channel.opens, {}),
@@ -108,7 +115,7 @@ void Multiplexer::TakeTurn(Line& line, std::string* out) {
   out->append(channel.out, channel.sent, bytes);
   if (record.end != ChannelEnd::kNone) {
     SetShare(channel, {});
-    channels_.erase(found);
+    channels_.Erase(Key{id});
     return;
   }
   channel.credit -= bytes;
@@ -140,12 +147,12 @@ Status Multiplexer::OnRecord(const Record& record, std::vector<News>* news) {
     if (channels_.size() >= 2 * limits_.channels_max)
       return {ErrorCode::kDamaged, "too many channels were opened"};
     last_opened_ = record.channel;
-    channels_[last_opened_].credit = limits_.window_bytes;
+    channels_[Key{last_opened_}].credit = limits_.window_bytes;
   }
   if (record.channel == kCrowdMark) news->push_back({kCrowdMark});
-  const auto found = channels_.find(record.channel);
-  if (found == channels_.end()) return Status::Ok();
-  Channel& channel = found->second;
+  Channel* const found = channels_.Find(Key{record.channel});
+  if (found == nullptr) return Status::Ok();
+  Channel& channel = *found;
   if (channel.our_end != ChannelEnd::kNone || channel.their_end != ChannelEnd::kNone)
     return Status::Ok();
   if (record.credit > limits_.window_bytes - channel.credit ||

@@ -18,12 +18,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "paxos/base/hash_index.h"
 #include "paxos/types.h"
 #include "quorate/result.h"
 
@@ -70,7 +71,9 @@ class Multiplexer {
     std::size_t blocked = 0;  // beyond the channels' credit
   };
 
-  explicit Multiplexer(Side side, const TrunkLimits& limits = {}) : side_(side), limits_(limits) {}
+  // The dialer chooses the channels' numbers, so it must not know the `seed` of their hashes.
+  explicit Multiplexer(Side side, const TrunkLimits& limits = {}, std::uint64_t seed = 0)
+      : side_(side), limits_(limits), channels_(seed) {}
 
   // ---- for the owners of channels, until they call Close
   // For the dialer, with a cluster that is not 0. None: there are too many.
@@ -81,9 +84,9 @@ class Multiplexer {
   Input Read(ChannelId id);
   // What was written still leaves, as far as there is credit.
   void Close(ChannelId id, ChannelEnd why = ChannelEnd::kClosed);
-  [[nodiscard]] std::size_t unsent(ChannelId id) const { return channels_.at(id).unsent(); }
+  [[nodiscard]] std::size_t unsent(ChannelId id) const { return At(id).unsent(); }
   // Some of that waits for its reader.
-  [[nodiscard]] bool IsBlocked(ChannelId id) const { return channels_.at(id).share.blocked > 0; }
+  [[nodiscard]] bool IsBlocked(ChannelId id) const { return At(id).share.blocked > 0; }
 
   // ---- for the wire
   [[nodiscard]] bool has_output() const { return !brief_.empty() || !bulky_.empty(); }
@@ -117,6 +120,10 @@ class Multiplexer {
   struct Record;
   using Line = std::deque<ChannelId>;
 
+  using Key = StrongId<struct ChannelTag>;
+
+  [[nodiscard]] const Channel& At(ChannelId id) const;
+  Channel& At(ChannelId id) { return const_cast<Channel&>(std::as_const(*this).At(id)); }
   [[nodiscard]] bool IsCreditDue(const Channel& channel) const;
   void LineUp(Line& line, ChannelId id, Channel& channel);
   void SetShare(Channel& channel, const Backlog& share);
@@ -125,7 +132,7 @@ class Multiplexer {
 
   Side side_;
   TrunkLimits limits_;
-  std::map<ChannelId, Channel> channels_;
+  HashIndex<Key, Channel> channels_;
   ChannelId last_opened_ = 0;
   Backlog backlog_;
   Line brief_;  // channels that had nothing to send a moment ago

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "paxos/check.h"
+
 namespace paxos::storage::detail {
 namespace {
 
@@ -21,12 +23,23 @@ std::optional<LogHead> TakeHead(std::map<std::string, std::string>& files) {
 
 bool HasMissedVotes(const JournalShare& share) { return share.files.contains(kDoubtFile); }
 
+JournalWriter::JournalWriter(JournalContent content) : held_(std::move(content)) {
+  for (auto& [id, share] : held_.shares) index_[id] = &share;
+}
+
+JournalShare& JournalWriter::Held(ShareId id) {
+  JournalShare* const* const share = index_.Find(id);
+  PAXOS_CHECK("STORAGE", share != nullptr, id);
+  return **share;
+}
+
 void JournalWriter::Attach(ShareId id, const JournalShare& empty) {
   next_.shares[id] = held_.shares[id] = empty;
+  index_[id] = &held_.shares.at(id);
 }
 
 void JournalWriter::Add(ShareId id, JournaledBatch batch) {
-  JournalShare& share = held_.shares.at(id);
+  JournalShare& share = Held(id);
   share.last = batch.seq;
   share.head = batch.head;
   share.batches.push_back(batch);
@@ -34,15 +47,16 @@ void JournalWriter::Add(ShareId id, JournaledBatch batch) {
 }
 
 void JournalWriter::PutFile(ShareId id, const std::string& name, std::string bytes) {
-  held_.shares.at(id).files[name] = bytes;
+  Held(id).files[name] = bytes;
   next_.shares[id].files[name] = std::move(bytes);
 }
 
 void JournalWriter::OnFlushed(ShareId id, PersistSeq seq) {
-  std::erase_if(held_.shares.at(id).batches, [seq](const auto& each) { return each.seq <= seq; });
+  std::erase_if(Held(id).batches, [seq](const auto& each) { return each.seq <= seq; });
 }
 
 void JournalWriter::Forget(ShareId id) {
+  index_.Erase(id);
   held_.shares.erase(id);
   next_.shares.erase(id);
   std::erase(in_last_record_, id);
@@ -60,7 +74,7 @@ JournalRecord JournalWriter::TakeRecord(Scope scope) {
     for (const auto& [id, share] : held_.shares) record.shares.try_emplace(id);
   }
   for (auto& [id, share] : record.shares) {
-    const JournalShare& held = held_.shares.at(id);
+    const JournalShare& held = Held(id);
     share.cluster = held.cluster;
     share.node = held.node;
     share.last = held.last;

@@ -18,6 +18,7 @@
 #include <string_view>
 #include <vector>
 
+#include "paxos/base/hash_index.h"
 #include "paxos/codec/archive.h"
 #include "paxos/log/log_tail.h"
 #include "paxos/log/numbered_batch.h"
@@ -71,7 +72,9 @@ struct JournalContent {
 // Each record that is taken must be durable before the next one is written.
 class JournalWriter {
  public:
-  explicit JournalWriter(JournalContent content = {}) : held_(std::move(content)) {}
+  explicit JournalWriter(JournalContent content = {});
+  JournalWriter(JournalWriter&&) = default;
+  JournalWriter& operator=(JournalWriter&&) = default;
 
   void Attach(ShareId id, const JournalShare& empty);
   void Add(ShareId id, JournaledBatch batch);
@@ -92,7 +95,10 @@ class JournalWriter {
   [[nodiscard]] const JournalShares& shares() const { return held_.shares; }
 
  private:
+  JournalShare& Held(ShareId id);
+
   JournalContent held_;
+  HashIndex<ShareId, JournalShare*> index_;  // of `held_`
   JournalRecord next_;
   std::vector<ShareId> in_last_record_;
 };
