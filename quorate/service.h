@@ -54,8 +54,9 @@ class Service final : public Client {
   ~Service() override;
 
   // It shows a change within a tenth of a second. In an idle group of a Host, the times and ages in
-  // it may be a second old. It does not wait, also not for a state machine that hangs. Once the
-  // service has ended, for whatever reason, the role is kFailed.
+  // it may be a second old. With over 128 groups on a reactor, all but the role, the leader and the
+  // members may be two seconds old. It does not wait, also not for a state machine that hangs. Once
+  // the service has ended, for whatever reason, the role is kFailed.
   [[nodiscard]] NodeStatus status() const;
   // As fresh, in Prometheus' text format, for the program's own /metrics.
   [[nodiscard]] std::string metrics() const;

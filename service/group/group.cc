@@ -19,6 +19,9 @@ namespace paxos::service {
 namespace {
 
 constexpr Duration kBetweenStatuses = std::chrono::milliseconds{100};
+// A status costs about as much as a slot, which is all that each of many groups does in that time.
+constexpr Duration kBetweenStatusesInCrowd = std::chrono::seconds{1};
+constexpr long kCrowdOnReactor = 128;
 
 // The program has begun to destroy the statics that it had before its first group.
 std::atomic<bool> is_exiting = false;
@@ -162,7 +165,8 @@ Group::Group(net::Runtime& runtime, const detail::LaunchOptions& options, const 
       lead_(sessions_, options),
       inquiries_(shell, options.transport != nullptr, shell_, ports_, dispatcher_, machine,
                  *history_, placement_),
-      on_members_(options.on_members) {
+      on_members_(options.on_members),
+      hosted_(options.hosted.get()) {
   sessions_.node().SliceBy(net::Slices{});  // for the reads that the loop answers itself
   shell_.AmendStatusBy([this](NodeStatus& status) {
     if (first_start_)
@@ -234,12 +238,20 @@ Status Group::TakePart(const Setup& setup, const ShellOptions& shell, storage::W
   return Status::Ok();
 }
 
-// Only a turn changes the status, so an idle group is not woken for it again and again.
+// Only a turn changes the status, so an idle group is not woken for it again and again. In a crowd,
+// the turns of its heartbeats must do.
 Instant Group::OnTurn(Instant now) {
-  if (now < publish_at_) return publish_at_;
+  const Replica& replica = node().replica();
+  const Headline headline{node().failed(), replica.IsLeading(), replica.leader_hint(),
+                          replica.configurations().newest().version};
+  const bool may_wait = was_ready_ && headline == published_ && hosted_ != nullptr &&
+                        hosted_->place.use_count() > kCrowdOnReactor + 1;
+  const Instant soon = published_at_ + (may_wait ? kBetweenStatusesInCrowd : kBetweenStatuses);
+  const Instant due = soon - soon.time_since_epoch() % kBetweenStatuses;  // groups wake together
+  if (now < due) return may_wait ? kNever : due;
+  published_at_ = now;
+  published_ = headline;
   Publish();
-  const Instant soon = now + kBetweenStatuses;  // the groups of a host wake together
-  publish_at_ = soon - soon.time_since_epoch() % kBetweenStatuses;
   return kNever;
 }
 
@@ -250,6 +262,7 @@ void Group::Publish() {
   metrics.is_lead_chosen = placement_ && placement_->IsChosen();
   metrics.instance = node().replica().instance();
   metrics.moved = detail::MovesGivenTo(node().replica());
+  was_ready_ = metrics.facts.status.verdict.is_ready;
   handle_.Publish(std::move(metrics));
 }
 

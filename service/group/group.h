@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <tuple>
 
 #include "net/service/shell.h"
 #include "net/tls/tls.h"
@@ -109,7 +110,12 @@ class Group final : private net::TurnHandler {
   bool has_begun_ = false;
   bool is_stopping_ = false;
   std::optional<detail::CleanStop> stop_;
-  Instant publish_at_{};  // at the earliest
+  const detail::HostedGroup* const hosted_;  // null for a lone group
+  Instant published_at_{};
+  // What a status must show soon, however many groups there are.
+  using Headline = std::tuple<bool, bool, std::optional<NodeId>, std::uint64_t>;
+  Headline published_{};
+  bool was_ready_ = false;  // commands for a group that is lost must soon see that it is back
   std::unique_ptr<detail::MonitorPort> monitor_;
 };
 
