@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <utility>
 
@@ -39,8 +40,9 @@ Result<bool> DirectWriter::Write(std::uint64_t offset, std::string_view bytes,
                            blocks + before.size() == bytes.data() &&
                            before.size() + bytes.size() == size;
   if (fd_ < 0 || (size > kBytesMax && !is_in_place)) return false;
+  alignas(kBlock) std::array<char, kBytesMax> aligned;
   if (!is_in_place) {
-    char* const copy = blocks_->bytes.data();
+    char* const copy = aligned.data();
     char* const new_bytes = std::copy(before.begin(), before.end(), copy);
     std::fill(std::copy(bytes.begin(), bytes.end(), new_bytes), copy + size, '\0');
     blocks = copy;

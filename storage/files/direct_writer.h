@@ -10,10 +10,8 @@
 // Tables do go through the page cache, since a merge soon reads them.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <string_view>
 
@@ -39,16 +37,10 @@ class DirectWriter {
   Result<bool> Write(std::uint64_t offset, std::string_view bytes, std::string_view before);
 
  private:
-  struct alignas(File::kBlockBytes) Blocks {
-    std::array<char, kBytesMax> bytes;
-  };
-
   void GiveUp();
 
   const std::string path_;
   int fd_;  // below 0: it has given up
-  const std::unique_ptr<Blocks> blocks_{
-      new Blocks};  // not filled, so an idle log has little of it in memory
 };
 
 }  // namespace paxos::storage

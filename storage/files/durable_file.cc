@@ -112,6 +112,10 @@ void DurableFile::WriteOut() {
   const std::size_t used = before + gathered_;
   if (zeroed_step_ == 0) {
     Write(end_, {buffer() + before, gathered_});
+    if (blocks_.size() == File::kBlockBytes) {  // each database has a MANIFEST open
+      blocks_ = {};
+      memory_ = std::vector<char>();
+    }
   } else {
     // [N2] With or without zeros ahead, a log is whole blocks, and only zeros follow its records.
     std::size_t padding = 0;
