@@ -127,17 +127,13 @@ void Serve(const std::vector<std::string>& words) {
         fmt::format("h{}=127.0.0.1:{},127.0.0.1:{}", i + 1, words[3 + i], words[6 + i]));
   paxos::service::HostOptions options{.directory = words[1],
                                       .self = servers.at(std::stoul(words[0]) - 1)};
-  options.groups_max = std::stoul(words[2]);
-  options.has_journal = true;
   if (words.size() > 9) options.tls = words[9] + "/h" + words[0];
   options.log = [](paxos::service::Severity severity, const std::string& line) {
     if (severity == paxos::service::Severity::kError) paxos::service::LogToStderr(severity, line);
   };
   const std::unique_ptr<Host> host = Must(Host::Open(options));
-  paxos::service::ServiceOptions each{.call_timeout = std::chrono::minutes{1}};
-  // As docs/embed/groups.md advises.
-  if (options.groups_max > 200) each.tuning.age_check_interval = std::chrono::seconds{30};
-  std::deque<Group> groups(options.groups_max);
+  const paxos::service::ServiceOptions each{.call_timeout = std::chrono::minutes{1}};
+  std::deque<Group> groups(std::stoul(words[2]));
   ForEachOnSomeThreads(groups.size(), [&](std::size_t i) {
     const std::string name = std::to_string(i);
     const paxos::Status made = host->Init(name, servers);

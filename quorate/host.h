@@ -57,10 +57,14 @@ struct HostOptions {
   // logged.
   Log log = LogToStderr;
 
-  // Groups that run at one time. Each may need kDescriptorsPerGroup. Open raises the soft limit of
-  // the process as far as that takes and the hard limit allows. The port for servers takes five
-  // connections for each, and 128 more, so raise it if many groups have over six members.
-  std::size_t groups_max = 128;
+  // Groups that run at one time. 0: up to 4,096. Each may need kDescriptorsPerGroup. The host
+  // raises the soft limit of the process as far as that takes and the hard limit allows. The port
+  // for servers takes five connections for each, and 128 more, so leave room if many groups have
+  // over six members.
+  //
+  // It also divides the two budgets below. With 0, a group that starts goes by the number of groups
+  // that the host has then, rounded up to a power of two, and at least 128.
+  std::size_t groups_max = 0;
   // Open connections of clients, to all groups together. More are refused, unless their group has
   // fewer than five, and the process has kDescriptorsPerGroup for each group. A GroupsClient has
   // one, and in it a channel for each group that it uses. A group takes so many channels, and the
@@ -101,7 +105,7 @@ struct HostOptions {
   // The groups share their syncs through one journal, which makes many busy groups much faster.
   // They also fail together if it fails. After a crash, a group's directory is whole only with the
   // journal, until Open or FlushJournal. The option can change at any start.
-  bool has_journal = false;
+  bool has_journal = true;
 
   // The factory: it returns a group's state machine in its first state, or null for a name that the
   // program does not know. Several threads may call it at once, also before Open returns. With it,

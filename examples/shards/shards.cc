@@ -30,7 +30,7 @@ int main(int argc, char** argv) try {
   const auto is = [&](const char* name, std::size_t n) { return w.size() == n && w[0] == name; };
   if (const bool runs = is("run", 3) || is("run", 6); runs || (w.size() > 3 && w[0] == "init")) {
     HostOptions options{.directory = w[1], .self = w[2], .tls = Env("TLS"), .http = Env("HTTP")};
-    options.stops_at_signals = options.has_journal = true;
+    options.stops_at_signals = true;
     if (runs) options.make_machine = [](auto&) { return std::make_unique<Typed<Counters>>(); };
     const auto host = Must(Host::Open(options));
     if (is("run", 6))  // as quoratectl move, without TLS

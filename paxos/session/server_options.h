@@ -108,7 +108,7 @@ struct SessionServerOptions {
   // If no client has asked a linearizable read for so long, the server asks one itself, to know the
   // age of its state [R2]. It costs a round of heartbeats, and no write. While a quorum is up, ages
   // then stay below about this time and one heartbeat. None: only the reads of clients tell the
-  // age.
+  // age. A Host of over 128 groups stretches the default, to a second for each 128.
   std::optional<Duration> age_check_interval = std::chrono::seconds{1};
   // For a Service: a leader whose state machine has been in one call, question or commit for so
   // long hands over to a server that keeps up.

@@ -37,7 +37,11 @@ void StateAge::OnOutcome(const Done& outcome) {
   if (ready != nullptr) OnConfirmed(check_->asked);
   // Checks are asked with heartbeats. After a whole interval, this one would come with the leader's
   // own again, which may have taken the last room for a read.
-  if (ready == nullptr && check_interval_) next_check_ = check_->asked + *check_interval_ / 4;
+  if (ready == nullptr && check_interval_) {
+    // A server is not ready before its first check, however rare the later ones are.
+    const Duration most = confirmed_ ? *check_interval_ : std::chrono::seconds{1};
+    next_check_ = check_->asked + std::min(*check_interval_, most) / 4;
+  }
   if (confirmed_) Postpone(*confirmed_);
   check_.reset();
 }

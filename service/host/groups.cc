@@ -98,9 +98,9 @@ HostMetrics HostGroups::Measure(Shown shown, const std::string& pattern) const {
   return all;
 }
 
-bool HostGroups::empty() const {
+std::size_t HostGroups::size() const {
   const std::lock_guard lock(mutex_);
-  return notes_.empty();
+  return notes_.size();
 }
 
 std::vector<std::string> HostGroups::Names() const {

@@ -42,7 +42,8 @@ class HostGroups : public std::enable_shared_from_this<HostGroups> {
   enum class Shown : std::uint8_t { kServices, kAll };
   // `pattern` is a name, or the beginning of names and a star.
   [[nodiscard]] HostMetrics Measure(Shown shown, const std::string& pattern = "*") const;
-  [[nodiscard]] bool empty() const;
+  [[nodiscard]] std::size_t size() const;
+  [[nodiscard]] bool empty() const { return size() == 0; }
   // Of all notes, sorted.
   [[nodiscard]] std::vector<std::string> Names() const;
   // None: the group has no note.

@@ -17,6 +17,7 @@
 #include "service/files/host_directory.h"
 #include "service/group/protection.h"
 #include "service/group/service_launch.h"
+#include "service/host/budgets.h"
 #include "service/host/gossip.h"
 #include "service/host/group_metrics.h"
 #include "service/host/groups.h"
@@ -47,10 +48,8 @@ Status CheckHostOptions(const HostOptions& options) {
             "a host needs 1 to 1,024 threads of each kind: check `reactors` and the options that "
             "end in "
             "`_threads`"};
-  if (options.groups_max == 0 || std::max(options.groups_max, options.clients_max) > 1'000'000) {
-    return {ErrorCode::kInvalidArgument,
-            "groups_max must be above 0, and like clients_max at most a million"};
-  }
+  if (std::max(options.groups_max, options.clients_max) > 1'000'000)
+    return {ErrorCode::kInvalidArgument, "groups_max and clients_max must be at most a million"};
   return Status::Ok();
 }
 
@@ -71,9 +70,9 @@ std::size_t UsableCores() {
 detail::Environment::Sizes SizesOf(const HostOptions& options) {
   // Each takes five of the descriptors that a host sets aside for itself.
   constexpr std::size_t kReactorsByDefaultMax = 16;
-  return {.reactors = options.reactors > 0
-                          ? options.reactors
-                          : std::min({UsableCores(), options.groups_max, kReactorsByDefaultMax}),
+  return {.reactors = options.reactors > 0 ? options.reactors
+                                           : std::min({UsableCores(), detail::GroupsMaxOf(options),
+                                                       kReactorsByDefaultMax}),
           .loops = options.loop_threads,
           .machines = options.machine_threads,
           .disks = options.disk_threads,
@@ -304,7 +303,7 @@ Result<std::unique_ptr<Host>> Host::Open(const HostOptions& options) {
   if (whole.peer_listen.empty()) whole.peer_listen = self->peer_address;
   if (whole.client_listen.empty()) whole.client_listen = self->client_address;
   cli::OpenStandardFiles();
-  detail::RaiseDescriptorLimit(options);
+  detail::RaiseDescriptorLimit(options, /*groups=*/0);
   try {
     auto running = std::make_unique<Running>(whole, *self);
     if (Status opened = running->Open(); !opened.ok()) return opened;

@@ -181,7 +181,7 @@ Result<PersistSeq> HostJournal::OpenOnce(const std::string& group,
                                          const JournalShare* share) const {
   if (share != nullptr) log_(Severity::kInfo, group + ": replaying the journal");
   ServiceOptions options;
-  FitToBudgets(options_, options);
+  FitToBudgets(options_, /*groups=*/1, options);
   options.storage.heals = true;
   // Going on past a gap drops entries that only a peer can give back, and that Salvage could save.
   const bool is_alone = share != nullptr && IsAlone(directory_.PathOf(group), *share);

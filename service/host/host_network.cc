@@ -8,6 +8,7 @@
 
 #include "service/common/protocol.h"
 #include "service/files/authority_folder.h"
+#include "service/host/budgets.h"
 
 namespace paxos::service::detail {
 namespace {
@@ -25,9 +26,9 @@ constexpr std::size_t kFilesPerGroup = 16;
 
 }  // namespace
 
-void RaiseDescriptorLimit(const HostOptions& options) {
-  const std::size_t wanted =
-      options.groups_max * kDescriptorsPerGroup + options.clients_max + kOtherDescriptors;
+void RaiseDescriptorLimit(const HostOptions& options, std::size_t groups) {
+  const std::size_t wanted = PlannedGroups(options, groups) * kDescriptorsPerGroup +
+                             options.clients_max + kOtherDescriptors;
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= wanted) return;
   limit.rlim_cur = std::min<rlim_t>(wanted, limit.rlim_max);
@@ -45,7 +46,7 @@ HostNetwork::~HostNetwork() {
 }
 
 Status HostNetwork::ListenForPeers() {
-  const std::size_t peers_max = options_.groups_max * kConnectionsPerGroup + kFurtherPeers;
+  const std::size_t peers_max = GroupsMaxOf(options_) * kConnectionsPerGroup + kFurtherPeers;
   return peers_.emplace(runtime_, PortAt(options_.peer_listen, peers_max)).Open();
 }
 
@@ -151,18 +152,20 @@ std::optional<net::ListenerOptions> HostNetwork::OwnListenerOptions() {
 std::size_t HostNetwork::GroupsMax() const {
   const std::size_t fixed = options_.clients_max + kOtherDescriptors;
   rlimit limit{};
-  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return options_.groups_max;
-  const std::size_t left = std::max<std::size_t>(limit.rlim_cur, fixed) - fixed;
-  return std::min(options_.groups_max, left / kFilesPerGroup);
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return GroupsMaxOf(options_);
+  const rlim_t most = options_.groups_max > 0 ? limit.rlim_cur : limit.rlim_max;
+  const std::size_t left = std::max<std::size_t>(most, fixed) - fixed;
+  return std::min(GroupsMaxOf(options_), left / kFilesPerGroup);
 }
 
 // [D2] A group that cannot open a file has failed, so none is started that might take the last.
 // Direct links share what the files leave: a third for each port, and a third for dialing.
 Status HostNetwork::MakeRoomFor(std::size_t groups, std::size_t on_trunks) {
-  if (groups > options_.groups_max) {
-    return {ErrorCode::kOverloaded, "the host has its " + std::to_string(options_.groups_max) +
+  if (groups > GroupsMaxOf(options_)) {
+    return {ErrorCode::kOverloaded, "the host has its " + std::to_string(GroupsMaxOf(options_)) +
                                         " groups: raise HostOptions::groups_max"};
   }
+  if (options_.groups_max == 0) RaiseDescriptorLimit(options_, groups);
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return Status::Ok();
   const std::size_t each = on_trunks == groups ? kFilesPerGroup : kDescriptorsPerGroup;

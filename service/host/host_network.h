@@ -17,8 +17,8 @@ namespace paxos::service::detail {
 // For the tables of all groups' logs.
 inline constexpr std::size_t kTableDescriptors = 64;
 
-// As far as `groups_max` groups may need, and the hard limit allows.
-void RaiseDescriptorLimit(const HostOptions& options);
+// As far as a host with `groups` plans for, and the hard limit allows.
+void RaiseDescriptorLimit(const HostOptions& options, std::size_t groups);
 
 class HostNetwork {
  public:

@@ -90,7 +90,7 @@ ServiceOptions Launcher::OptionsOf(const std::string& group, ServiceOptions opti
   options.log = [log = host_.options.log, group](Severity severity, const std::string& line) {
     log(severity, group + ": " + line);
   };
-  FitToBudgets(host_.options, options);
+  FitToBudgets(host_.options, host_.groups.size(), options);
   options.tuning.replica.aligns_heartbeats = true;
   return options;
 }

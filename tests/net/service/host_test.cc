@@ -11,6 +11,7 @@
 #include "net/service/certificates.h"
 #include "quorate/admin.h"
 #include "service/common/names.h"
+#include "service/host/budgets.h"
 #include "tests/net/service/hosts.h"
 
 namespace paxos::service::host_test {
@@ -424,6 +425,34 @@ TEST_F(HostTest, AServiceMayOutliveItsHost) {
   hosts_.clear();
   EXPECT_EQ(At('a', "one").Wait(), Status::Ok());
   EXPECT_EQ(At('a', "one").Call("add").get().error().code(), ErrorCode::kUnavailable);
+}
+
+TEST(HostBudgetsTest, SharesAndChecksOfAgeGoByTheNumberOfGroups) {
+  using std::chrono::seconds;
+  const auto fitted = [](const HostOptions& host, std::size_t groups, ServiceOptions options = {}) {
+    detail::FitToBudgets(host, groups, options);
+    return std::pair(options.storage.write_buffer_bytes >> 10, options.tuning.age_check_interval);
+  };
+  using Fitted = std::pair<std::size_t, std::optional<Duration>>;
+  EXPECT_EQ(fitted({}, 0), Fitted(2048, seconds{1}));
+  EXPECT_EQ(fitted({}, 128), Fitted(2048, seconds{1}));
+  EXPECT_EQ(fitted({}, 1000), Fitted(256, seconds{8}));
+  EXPECT_EQ(fitted({.groups_max = 512}, 3), Fitted(512, seconds{1}));
+  EXPECT_EQ(fitted({}, 1000, {.tuning = {.age_check_interval = seconds{2}}}),
+            Fitted(256, seconds{2}));
+}
+
+TEST_F(HostTest, TheDefaultsServeACrowdWhoseStatusesFollowTheirGroups) {
+  host_options_ = {.clients_max = 64, .free_bytes_min = 0, .reactors = 1};
+  for (int i = 0; i < 130; ++i) {
+    ASSERT_EQ(Init('a', std::to_string(i), "a"), Status::Ok());
+    ASSERT_EQ(StartGroup('a', std::to_string(i)), Status::Ok());
+  }
+  ASSERT_TRUE(Eventually([&] { return LedBy('a') == 130; }));
+  EXPECT_TRUE(std::filesystem::exists(HostOf('a').DirectoryOf("0") + "/../../groups.journal"));
+  EXPECT_EQ(Add('a', "129"), "1");
+  const Slot applied = At('a', "129").AskForStatus().get()->applied;
+  EXPECT_TRUE(Eventually([&] { return At('a', "129").status().applied >= applied; }));
 }
 
 TEST_F(HostTest, AGroupKeepsOnlyItsShareOfTheLogs) {
