@@ -87,6 +87,7 @@ void TrunkSocket::Accept(std::unique_ptr<Connection> connection, ChannelRoutes& 
 void TrunkSocket::Begin(std::unique_ptr<Connection> connection) {
   connection_ = std::move(connection);
   connection_->SetHandler(*this);
+  machine_ = HostOf(connection_->remote());
   connection_->socket().LimitUnsent(kUnsentBytesMax);
   trunk_->OnConnected(
       {connection_->remote(), connection_->is_encrypted(), connection_->certified()}, output_);
@@ -115,7 +116,7 @@ void TrunkSocket::SendFrame() {
 }
 
 void TrunkSocket::TellPings() {
-  Pings pings = crowded_for_ > Duration{} ? Pings::kCrowded : Pings::kHeard;
+  Pings pings = is_crowded() || is_beside_crowded_ ? Pings::kCrowded : Pings::kHeard;
   if (silent_ticks_ >= kTicksOfMissedPings) pings = Pings::kMissed;
   if (std::exchange(told_, pings) != pings) trunk_->OnPings(pings);
 }
@@ -135,7 +136,8 @@ Status TrunkSocket::OnFrame(Connection& /*connection*/, const Frame& frame) {
   return Status::Ok();
 }
 
-void TrunkSocket::OnTick(Duration between_ticks) {
+void TrunkSocket::OnTick(Duration between_ticks, bool is_beside_crowded) {
+  is_beside_crowded_ = is_beside_crowded;
   if (routes_ == nullptr) AwaitAnswer(between_ticks);
   trunk_->SetHostStarting(dial_ != nullptr && dial_->FindsStarting());
   if (connection_ == nullptr) return;

@@ -46,7 +46,12 @@ class TrunkSocket final : private DialEvents, private ConnectionHandler {
   void Accept(std::unique_ptr<Connection> connection, ChannelRoutes& routes);
 
   Sending Send();
-  void OnTick(Duration between_ticks);
+  // A trunk also counts as crowded if another one to its machine is, since both take one path.
+  void OnTick(Duration between_ticks, bool is_beside_crowded);
+
+  [[nodiscard]] bool is_crowded() const { return crowded_for_ > Duration{}; }
+  // The other side's address without its port. Empty while it dials.
+  [[nodiscard]] const std::string& machine() const { return machine_; }
 
   [[nodiscard]] const std::shared_ptr<Trunk>& trunk() const { return trunk_; }
 
@@ -73,12 +78,14 @@ class TrunkSocket final : private DialEvents, private ConnectionHandler {
   Timer dial_timer_{runtime_};
   std::unique_ptr<Dial> dial_;
   std::unique_ptr<Connection> connection_;
+  std::string machine_;
   bool has_sent_ = false;  // since the last tick
   Silence silence_;
   Probe probe_;
   Duration dialing_for_{};
   bool was_full_ = false;  // since the last frame
   Duration crowded_for_{};
+  bool is_beside_crowded_ = false;
   std::uint64_t received_bytes_ = 0;  // at the last tick
   std::int64_t silent_ticks_ = 0;
   Pings told_ = Pings::kHeard;

@@ -124,7 +124,11 @@ void Trunks::Tick() {
   tick_->SetAfter(pause, [this] {
     if (!sockets_.empty()) Tick();
   });
-  for (const auto& [key, socket] : sockets_) socket->OnTick(pause);
+  std::set<std::string> crowded;
+  for (const auto& [key, socket] : sockets_)
+    if (options_.use == Use::kPeers && socket->is_crowded()) crowded.insert(socket->machine());
+  for (const auto& [key, socket] : sockets_)
+    socket->OnTick(pause, crowded.contains(socket->machine()));
 }
 
 // A socket that takes more brings about a turn.

@@ -74,7 +74,8 @@ bool Trunk::TakeFrame(std::string* out, bool was_full) {
   const bool has_much = channels_.backlog().much > 2 * channels_.limits().turn_bytes;
   const bool is_crowded = was_full || has_much || room_.has_line();
   if (is_crowded) Multiplexer::AppendCrowdMark(out);
-  channels_.TakeFrame(out);
+  // The first mark leaves alone, since a frame counts only when all of it has come.
+  if (std::exchange(was_crowded_, is_crowded) || !is_crowded) channels_.TakeFrame(out);
   room_.OnSent(out->size() - before);
   UnlockAndGrant(lock);
   return is_crowded;

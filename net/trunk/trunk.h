@@ -5,11 +5,11 @@
 //   Channel - ChannelHandle -+- Trunk - TrunkSocket - Connection
 #pragma once
 
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -85,10 +85,11 @@ class Trunk {
   mutable paxos::detail::Mutex mutex_;
   Multiplexer channels_ PAXOS_GUARDED_BY(mutex_);
   Room room_ PAXOS_GUARDED_BY(mutex_){channels_};
-  std::map<ChannelId, std::shared_ptr<Bell>> bells_ PAXOS_GUARDED_BY(mutex_);
+  std::unordered_map<ChannelId, std::shared_ptr<Bell>> bells_ PAXOS_GUARDED_BY(mutex_);
   std::shared_ptr<Bell> output_ PAXOS_GUARDED_BY(mutex_);
   OtherSide other_ PAXOS_GUARDED_BY(mutex_);
   Pings pings_ PAXOS_GUARDED_BY(mutex_) = Pings::kHeard;
+  bool was_crowded_ PAXOS_GUARDED_BY(mutex_) = false;  // at the last frame
   Status failure_ PAXOS_GUARDED_BY(mutex_);
 };
 
