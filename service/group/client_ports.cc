@@ -5,6 +5,7 @@
 #include "net/node_loop.h"
 #include "net/runtime.h"
 #include "net/service/certificates.h"
+#include "net/trunk/channel.h"
 #include "paxos/session/gate.h"
 #include "service/common/protocol.h"
 
@@ -208,8 +209,12 @@ void ClientPorts::Send(ConnectionId to, const std::string& response) {
 bool ClientPorts::HasRoom(ConnectionId connection) const {
   if (detail::NearPort::IsNear(connection)) return near_->HasRoom(connection);
   const auto* port = clients_.Find<Port>(connection);
-  return port != nullptr && port->connection().is_open() &&
-         port->connection().queued_bytes() < ClientConnectionOptions().write_bytes_max / 2;
+  if (port == nullptr || !port->connection().is_open()) return false;
+  const std::size_t waiting = port->connection().queued_bytes();
+  // On a full trunk, each group has one large answer at a time, and little ones still pass.
+  const net::detail::Channel* const channel = port->connection().channel();
+  if (channel != nullptr && channel->IsOverfull(waiting)) return false;
+  return waiting < ClientConnectionOptions().write_bytes_max / 2;
 }
 
 std::string_view ClientPorts::UserOf(ConnectionId connection) const {

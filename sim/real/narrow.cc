@@ -18,6 +18,7 @@ namespace {
 constexpr Duration kNarrowStep = milliseconds{100};
 constexpr Duration kNarrowSetUpMax = seconds{120};
 constexpr Duration kMeasuredFor = seconds{3};
+constexpr std::size_t kPileAnswerBytes = 200'000;
 
 // What the director sees of a host.
 struct HostView {
@@ -34,7 +35,10 @@ class Pile final : public ServiceMachine {
     shown_ = ++calls_;
     return {""};
   }
-  [[nodiscard]] std::string Answer(std::string_view /*question*/) const override { return ""; }
+  [[nodiscard]] std::string Answer(std::string_view question) const override {
+    std::string answer(question == "much" ? kPileAnswerBytes : 1, 'x');
+    return answer;
+  }
   [[nodiscard]] std::string Snapshot() const override {
     std::string state(calls_ * call_bytes_, 'x');
     return state;
@@ -55,6 +59,7 @@ class NarrowRun {
   explicit NarrowRun(World& world) : world_(world) {}
 
   void Run() {
+    if (asks_) return Answers();
     World::Say(fmt::format("{} groups get {} calls of {} bytes each, on links of {} bytes a second",
                            groups_, calls_, call_bytes_, bytes_per_second_));
     Found();
@@ -95,7 +100,6 @@ class NarrowRun {
          .log = [](service::Severity /*severity*/, const std::string& line) { World::Say(line); },
          .clients_max = 256,  // a simulated process has few descriptors
          .free_bytes_min = 1 << 20,
-         .has_journal = true,
          .make_machine = make_machine,
          .options_of = options_of,
          .reactors = reactors_});
@@ -126,6 +130,25 @@ class NarrowRun {
       replies.push_back((*(*client)->Of(NameOf(i % groups_)))->Call(std::string(call_bytes_, 'x')));
     for (auto& each : replies) {
       if (const Result<std::string> reply = each.get(); !reply) return reply.error();
+      ++world_.counts.calls;
+    }
+    return Status::Ok();
+  }
+
+  [[nodiscard]] Status AskAll() const {
+    const auto client =
+        service::GroupsClient::Make({.servers = world_.Endpoints(), .timeout = kAskedFor});
+    if (!client) return client.error();
+    std::vector<service::Future<std::string>> answers;
+    for (std::size_t i = 0; i < kAskedBytes / kPileAnswerBytes; ++i)
+      answers.push_back((*(*client)->Of(NameOf(1 + i % (groups_ - 1))))->Ask("much"));
+    for (int i = 0; i < 20; ++i) {
+      std::this_thread::sleep_for(kNarrowStep);
+      if (!(*(*client)->Of(NameOf(0)))->Ask("little").wait_for(kMeasuredFor))
+        return {ErrorCode::kTimeout, "a little answer waits behind the large ones"};
+    }
+    for (auto& each : answers) {
+      if (const Result<std::string> answer = each.get(); !answer) return answer.error();
       ++world_.counts.calls;
     }
     return Status::Ok();
@@ -236,16 +259,42 @@ class NarrowRun {
     const std::vector<HostView> before = views_;
     StartHost(views_.size() - 1);
     Await(Patience(), "a host has not caught up", [&] {
-      for (std::size_t i = 0; i + 1 < views_.size(); ++i) {
-        if (views_[i].heap_bytes <= before[i].heap_bytes + kGrowthMax) continue;
-        world_.Fail("MEMORY",
-                    fmt::format("{} has grown by {} bytes for a host that lacks {}",
-                                world_.servers[i].name(),
-                                views_[i].heap_bytes - before[i].heap_bytes, LoadBytes()));
-      }
+      for (std::size_t i = 0; i + 1 < views_.size(); ++i) JudgeGrowth(i, before[i], kGrowthMax);
       return HasAll(views_.back());
     });
     Judge(LoadBytes());
+  }
+
+  // One client asks for far more than its links carry at once.
+  void Answers() {
+    World::Say(fmt::format("{} groups answer on links of {} bytes a second", groups_,
+                           kAnswerSpeedUp * bytes_per_second_));
+    Found();
+    const auto link_from = [this](const Server& host) -> os::Link& {
+      return os::kernel().network.LinkOf(*host.machine, client_);
+    };
+    for (const Server& host : world_.servers)
+      link_from(host).bytes_per_second = kAnswerSpeedUp * bytes_per_second_;
+    const std::vector<HostView> before = views_;
+    const os::Process& client = StartClient(&NarrowRun::AskAll);
+    Await(kAskedFor, "the questions are not answered", [&] {
+      for (std::size_t i = 0; i < views_.size(); ++i)
+        JudgeGrowth(i, before[i], kAskedBytes * 5 / 8);
+      return client.status.has_value();
+    });
+    AwaitSuccess({}, "the questions are not answered", client);
+    std::uint64_t carried = 0;
+    for (const Server& host : world_.servers) carried += link_from(host).bytes;
+    const std::string words =
+        fmt::format("the links have carried {} bytes, and {} were needed", carried, kAskedBytes);
+    World::Say(words);
+    if (carried > kAskedBytes + kAskedBytes / 2) world_.Fail("COPIES", words);
+  }
+
+  void JudgeGrowth(std::size_t host, const HostView& before, std::size_t bytes_max) {
+    if (views_[host].heap_bytes <= before.heap_bytes + bytes_max) return;
+    world_.Fail("MEMORY", fmt::format("{} has grown by {} bytes", world_.servers[host].name(),
+                                      views_[host].heap_bytes - before.heap_bytes));
   }
 
   // Busy groups have more to say than idle ones.
@@ -269,6 +318,9 @@ class NarrowRun {
   }
 
   static constexpr std::size_t kGrowthMax = std::size_t{12} << 20;
+  static constexpr std::size_t kAskedBytes = std::size_t{160} << 20;
+  static constexpr std::uint64_t kAnswerSpeedUp = 8;
+  static constexpr Duration kAskedFor = seconds{200};
 
   World& world_;
   Random random_ = world_.plan.chance.Of(Subject::kSwarm, 120);
@@ -280,6 +332,7 @@ class NarrowRun {
   const std::size_t reactors_ = random_.Between(1, 3);
   std::vector<HostView> views_{random_.Chance(1, 5) ? 5U : 3U,
                                {.calls = std::vector<std::size_t>(groups_)}};
+  const bool asks_ = random_.Chance(1, 6);  // in place of `load_`
   os::Machine& client_ = os::kernel().AddMachine("client");
   std::uint64_t idle_bytes_ = 0;  // that the links carry in kMeasuredFor
   Time narrowed_at_{};

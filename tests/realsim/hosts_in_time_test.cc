@@ -451,10 +451,10 @@ TEST(HostsInTimeTest, BulkAndAHungMachineHoldUpNoOtherGroup) {
   });
 }
 
-// Seed 1 catches up, and seed 8 has a burst.
+// A catch-up on both trunks of each pair of hosts, a burst of calls, and one of answers.
 TEST(HostsInTimeTest, ManyGroupsShareANarrowLink) {
   const Workloads narrow("test", {real::NarrowKind()});
-  for (const std::uint64_t seed : {1U, 8U})
+  for (const std::uint64_t seed : {1014U, 1005U, 1001U})
     EXPECT_EQ(RunRecipe(narrow, {.workload = "narrow", .seed = seed}).what, "") << "seed " << seed;
 }
 
