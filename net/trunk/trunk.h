@@ -5,11 +5,11 @@
 //   Channel - ChannelHandle -+- Trunk - TrunkSocket - Connection
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -43,7 +43,7 @@ class Trunk {
     std::optional<Certified> certified{};
   };
 
-  explicit Trunk(Multiplexer::Side side) : channels_(side) {}
+  explicit Trunk(Multiplexer::Side side) : channels_(side, {}, DrawFromSystem()) {}
 
   // Also before there is a connection. Give the result to a ChannelHandle.
   std::optional<ChannelId> Open(ClusterId cluster);
@@ -85,7 +85,7 @@ class Trunk {
   mutable paxos::detail::Mutex mutex_;
   Multiplexer channels_ PAXOS_GUARDED_BY(mutex_);
   Room room_ PAXOS_GUARDED_BY(mutex_){channels_};
-  std::unordered_map<ChannelId, std::shared_ptr<Bell>> bells_ PAXOS_GUARDED_BY(mutex_);
+  std::map<ChannelId, std::shared_ptr<Bell>> bells_ PAXOS_GUARDED_BY(mutex_);
   std::shared_ptr<Bell> output_ PAXOS_GUARDED_BY(mutex_);
   OtherSide other_ PAXOS_GUARDED_BY(mutex_);
   Pings pings_ PAXOS_GUARDED_BY(mutex_) = Pings::kHeard;
