@@ -69,10 +69,13 @@ void Lookout::TryNext() {
     tried_ = 0;
     if (candidates_.empty()) return MoveOn();
   }
-  next_step_.SetAfter(patience_ * (1 << std::min(rounds_, kPatienceDoublingsMax)),
-                      [this] { MoveOn(); });
+  const Duration patience = patience_ * (1 << std::min(rounds_, kPatienceDoublingsMax));
+  next_step_.SetAfter(patience, [this] { MoveOn(); });
   const std::string& endpoint = candidates_[tried_++];
-  connection_.Open(endpoint, access_.protocol_at(endpoint));
+  // A balancer may pass one dial after the other to the server that hangs, so all redials must fit.
+  ClientProtocol protocol = access_.protocol_at(endpoint);
+  protocol.redial_after = std::min(protocol.redial_after, patience / (kRedialsMax + 1));
+  connection_.Open(endpoint, protocol);
 }
 
 void Lookout::MoveOn() {
