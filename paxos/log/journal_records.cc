@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "paxos/check.h"
@@ -11,6 +12,8 @@ namespace {
 
 constexpr const char* kHeadFile = "journal-head";
 constexpr const char* kDoubtFile = "doubt";
+constexpr std::size_t kMentionBytes = 96;
+constexpr std::size_t kKeptBatchBytesMax = std::size_t{1} << 20;
 
 std::optional<LogHead> TakeHead(std::map<std::string, std::string>& files) {
   const auto file = files.extract(kHeadFile);
@@ -34,21 +37,23 @@ JournalShare& JournalWriter::Held(ShareId id) {
 }
 
 void JournalWriter::Attach(ShareId id, const JournalShare& empty) {
-  next_.shares[id] = held_.shares[id] = empty;
-  index_[id] = &held_.shares.at(id);
+  index_[id] = &(held_.shares[id] = empty);
+  files_[id] = empty.files;
 }
 
 void JournalWriter::Add(ShareId id, JournaledBatch batch) {
   JournalShare& share = Held(id);
   share.last = batch.seq;
   share.head = batch.head;
-  share.batches.push_back(batch);
-  next_.shares[id].batches.push_back(std::move(batch));
+  const std::size_t begin = batches_.size();
+  EncodeTo(batch, &batches_);
+  pieces_.push_back({id, begin, batches_.size() - begin});
+  share.batches.push_back(std::move(batch));
 }
 
 void JournalWriter::PutFile(ShareId id, const std::string& name, std::string bytes) {
   Held(id).files[name] = bytes;
-  next_.shares[id].files[name] = std::move(bytes);
+  files_[id][name] = std::move(bytes);
 }
 
 void JournalWriter::OnFlushed(ShareId id, PersistSeq seq) {
@@ -58,30 +63,65 @@ void JournalWriter::OnFlushed(ShareId id, PersistSeq seq) {
 void JournalWriter::Forget(ShareId id) {
   index_.Erase(id);
   held_.shares.erase(id);
-  next_.shares.erase(id);
+  std::erase_if(pieces_, [id](const Piece& each) { return each.id == id; });
+  files_.erase(id);
   std::erase(in_last_record_, id);
-  next_.forgotten.push_back(id);
+  forgotten_.push_back(id);
 }
 
-JournalRecord JournalWriter::TakeRecord(Scope scope) {
-  JournalRecord record = std::exchange(next_, {});
-  record.number = ++held_.last_number;
-  if (scope == Scope::kAll) record.shares = held_.shares;
-  const std::vector<ShareId> in_predecessor = std::exchange(in_last_record_, {});
-  for (const auto& [id, share] : record.shares) in_last_record_.push_back(id);
-  for (const ShareId id : in_predecessor) record.shares.try_emplace(id);
-  if (scope == Scope::kRollCall) {
-    for (const auto& [id, share] : held_.shares) record.shares.try_emplace(id);
-  }
-  for (auto& [id, share] : record.shares) {
-    const JournalShare& held = Held(id);
-    share.cluster = held.cluster;
-    share.node = held.node;
-    share.last = held.last;
-    share.is_in_doubt = held.is_in_doubt;
-    if (held.head) share.files[kHeadFile] = Encode(*held.head);
-  }
+EncodedRecord JournalWriter::TakeRecord(Scope scope) {
+  std::ranges::sort(pieces_);
+  const std::vector<ShareId> mentioned = TakeMentioned(scope);
+  EncodedRecord record{.number = ++held_.last_number};
+  record.bytes.reserve(batches_.size() + mentioned.size() * kMentionBytes);
+  EncodeTo(std::pair<std::uint64_t, std::uint64_t>(record.number, mentioned.size()), &record.bytes);
+  for (const ShareId id : mentioned) Mention(id, scope, &record);
+  EncodeTo(std::exchange(forgotten_, {}), &record.bytes);
+  batches_.clear();
+  if (batches_.capacity() > kKeptBatchBytesMax) batches_.shrink_to_fit();
+  pieces_.clear();
+  files_.clear();
   return record;
+}
+
+// In ascending order.
+std::vector<ShareId> JournalWriter::TakeMentioned(Scope scope) {
+  std::vector<ShareId> all;
+  if (scope != Scope::kNews) all.assign_range(std::views::keys(held_.shares));
+  if (scope == Scope::kAll) return in_last_record_ = all;
+  std::vector<ShareId> with_news;
+  std::ranges::merge(std::views::transform(pieces_, &Piece::id), std::views::keys(files_),
+                     std::back_inserter(with_news));
+  with_news.erase(std::ranges::unique(with_news).begin(), with_news.end());
+  if (scope == Scope::kNews)
+    std::ranges::set_union(with_news, in_last_record_, std::back_inserter(all));
+  in_last_record_ = std::move(with_news);
+  return all;
+}
+
+// Appends an element of JournalRecord::shares.
+void JournalWriter::Mention(ShareId id, Scope scope, EncodedRecord* record) {
+  const JournalShare& held = Held(id);
+  BinaryWriter writer(&record->bytes);
+  writer.Write(std::pair(id, std::pair(held.cluster, held.node)));
+  writer.Write(std::pair(held.last, held.is_in_doubt));
+  const auto news = std::ranges::equal_range(pieces_, id, {}, &Piece::id);
+  if (scope == Scope::kAll) {
+    writer.Write(held.batches);
+    files_[id] = held.files;
+  } else {
+    writer.Write(std::uint64_t{news.size()});
+    for (const Piece& each : news) record->bytes.append(batches_, each.begin, each.bytes);
+  }
+  if (scope == Scope::kAll ? !held.batches.empty() : !news.empty())
+    record->journaled.emplace_back(id, held.last);
+  const auto changed = files_.find(id);
+  Files& files = changed != files_.end() ? changed->second : only_head_;
+  if (held.head)
+    EncodeTo(*held.head, &files[kHeadFile].erase());
+  else
+    files.erase(kHeadFile);
+  writer.Write(files);
 }
 
 void JournalReader::Take(JournalRecord record) {

@@ -16,6 +16,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "paxos/base/hash_index.h"
@@ -69,7 +70,16 @@ struct JournalContent {
   JournalShares shares{};
 };
 
-// Each record that is taken must be durable before the next one is written.
+// A JournalRecord on its way to the disk.
+struct EncodedRecord {
+  std::uint64_t number = 0;
+  std::string bytes{};
+  // The shares of which it has batches, each with its `last`.
+  std::vector<std::pair<ShareId, PersistSeq>> journaled{};
+};
+
+// Each record that is taken must be durable before the next one is written. A batch is encoded when
+// it is added, while it is in the cache, into one buffer for all groups.
 class JournalWriter {
  public:
   explicit JournalWriter(JournalContent content = {});
@@ -88,19 +98,37 @@ class JournalWriter {
     kRollCall,  // also mentions every group, which ends the doubt about earlier losses
     kAll,       // begins a generation
   };
-  JournalRecord TakeRecord(Scope scope);
+  EncodedRecord TakeRecord(Scope scope);
 
-  [[nodiscard]] bool has_news() const { return !next_.shares.empty() || !next_.forgotten.empty(); }
+  [[nodiscard]] bool has_news() const {
+    return !pieces_.empty() || !files_.empty() || !forgotten_.empty();
+  }
   [[nodiscard]] std::uint64_t next_number() const { return held_.last_number + 1; }
   [[nodiscard]] const JournalShares& shares() const { return held_.shares; }
 
  private:
+  using Files = std::map<std::string, std::string>;
+  // A batch in `batches_`.
+  struct Piece {
+    ShareId id{};
+    std::size_t begin = 0;
+    std::size_t bytes = 0;
+    friend auto operator<=>(const Piece&, const Piece&) = default;
+  };
+
   JournalShare& Held(ShareId id);
+  std::vector<ShareId> TakeMentioned(Scope scope);
+  void Mention(ShareId id, Scope scope, EncodedRecord* record);
 
   JournalContent held_;
   HashIndex<ShareId, JournalShare*> index_;  // of `held_`
-  JournalRecord next_;
   std::vector<ShareId> in_last_record_;
+  Files only_head_;  // spares a mention its allocations
+  // ---- for the next record
+  std::string batches_;
+  std::vector<Piece> pieces_;
+  std::map<ShareId, Files> files_;  // a new share has an entry too
+  std::vector<ShareId> forgotten_;
 };
 
 // Takes the readable records of a generation in their order.

@@ -1,6 +1,7 @@
 #include "sim/world/shared_journal.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -88,13 +89,16 @@ void SharedJournal::StepJournal() {
     return;
   }
   if (std::exchange(begins_generation_, false)) generation_.clear();
-  const auto& shares = generation_.emplace_back(*std::move(syncing_)).shares;
-  syncing_ = std::nullopt;
+  const storage::detail::EncodedRecord synced = *std::exchange(syncing_, std::nullopt);
+  const auto record = Decode<storage::detail::JournalRecord>(synced.bytes);
+  PAXOS_CHECK("D1", record.has_value() && record->number == synced.number, synced.number);
+  generation_.push_back(*record);
+  const std::map journaled(std::from_range, synced.journaled);
   for (Group& group : groups_) {
-    const auto share = shares.find(group.id);
-    if (!group.log || share == shares.end() || share->second.batches.empty()) continue;
-    group.log->OnJournaled(share->second.last);
-    Report(group, share->second.last);
+    const auto last = journaled.find(group.id);
+    if (!group.log || last == journaled.end()) continue;
+    group.log->OnJournaled(last->second);
+    Report(group, last->second);
   }
 }
 
@@ -173,7 +177,7 @@ Result<storage::detail::JournalContent> SharedJournal::ReadWithDamage() {
   storage::detail::JournalReader reader(first);
   for (const auto& record : generation_) {
     const bool is_lost = record.number >= first_lost && record.number < first_lost + lost;
-    if (!is_lost) reader.Take(*Decode<storage::detail::JournalRecord>(Encode(record)));
+    if (!is_lost) reader.Take(record);
     for (Group& group : groups_) {
       const auto share = record.shares.find(group.id);
       const bool has_votes = share != record.shares.end() && !share->second.batches.empty();

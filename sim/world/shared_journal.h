@@ -76,7 +76,7 @@ class SharedJournal {
   storage::detail::ShareId last_id_;
   storage::detail::JournalWriter writer_;
   std::vector<storage::detail::JournalRecord> generation_;
-  std::optional<storage::detail::JournalRecord> syncing_;
+  std::optional<storage::detail::EncodedRecord> syncing_;
   bool begins_generation_ = true;
 };
 

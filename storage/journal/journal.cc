@@ -136,7 +136,7 @@ Status Journal::Write(JournalWriter::Scope scope) {
   MutexLock lock(mutex_);
   if (begins || writer_.has_news())
     next_anchor_ = std::min(next_anchor_, began + options_.anchor_interval);
-  const JournalRecord record = writer_.TakeRecord(scope);
+  const EncodedRecord record = writer_.TakeRecord(scope);
   const bool must_note = std::exchange(must_note_, false) && !begins;  // that is anchored anyway
   lock.unlock();
   if (begins) {
@@ -172,17 +172,17 @@ Status Journal::CheckSpace() {
 }
 
 // The groups are warned in turn, over the generation's last eighth.
-void Journal::Announce(const JournalRecord& record, Duration sync_time) {
+void Journal::Announce(const EncodedRecord& record, Duration sync_time) {
   const Clock::time_point idle_at = Clock::now() + options_.idle_time;
   const GatheredWakeups once_for_each_reactor;
   const MutexLock lock(groups_mutex_);
-  for (const auto& [id, share] : record.shares) {
-    const auto group = share.batches.empty() ? groups_.end() : groups_.find(id);
+  for (const auto& [id, last] : record.journaled) {
+    const auto group = groups_.find(id);
     if (group == groups_.end()) continue;
     has_new_batches_ = true;
     group->second.idle_at = idle_at;
     next_idle_ = std::min(next_idle_, idle_at);
-    group->second.events->OnJournaled(share.last, sync_time);
+    group->second.events->OnJournaled(last, sync_time);
   }
   const std::uint64_t eighth = options_.generation_bytes / 8;
   auto next = groups_.upper_bound(last_warned_);

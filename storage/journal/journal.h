@@ -84,7 +84,7 @@ class Journal {
   Status Write(JournalWriter::Scope scope);
   Status WriteAnchor();
   Status CheckSpace();
-  void Announce(const JournalRecord& record, Duration sync_time);
+  void Announce(const EncodedRecord& record, Duration sync_time);
   void TellIdleGroups(Clock::time_point now);
   void Fail(const Status& why);
 

@@ -99,7 +99,7 @@ Result<JournalContent> ReadJournal(const std::string& folder) {
 JournalFolder::JournalFolder(FileSystem& files, std::string path, const FileGrowth& growth)
     : files_(files), path_(std::move(path)), env_(files, growth) {}
 
-Status JournalFolder::BeginGeneration(const JournalRecord& first) {
+Status JournalFolder::BeginGeneration(const EncodedRecord& first) {
   db_.reset();
   bytes_ = 0;
   const std::string database = path_ + "/" + std::to_string(first.number);
@@ -127,9 +127,8 @@ void JournalFolder::RemoveIfUnanchored(std::uint64_t generation) {
     static_cast<void>(RemoveFolder(path_ + "/" + std::to_string(generation)));
 }
 
-Status JournalFolder::Append(const JournalRecord& record) {
-  std::string sealed;
-  SealTo(kJournalKey, record, &sealed);
+Status JournalFolder::Append(const EncodedRecord& record) {
+  const std::string sealed = SealEncoded(kJournalKey, record.bytes);
   bytes_ += sealed.size();
   if (bytes_ > kJournalBufferBytes / 2)  // a table would take the log file's place
     return {ErrorCode::kOverloaded,

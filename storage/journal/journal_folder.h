@@ -38,9 +38,9 @@ class JournalFolder {
   JournalFolder(FileSystem& files, std::string path, const FileGrowth& growth);
 
   // Replaces all that the journal holds, and makes the folder if it is missing.
-  Status BeginGeneration(const JournalRecord& first);
+  Status BeginGeneration(const EncodedRecord& first);
   // Writes and syncs.
-  Status Append(const JournalRecord& record);
+  Status Append(const EncodedRecord& record);
   Status MoveAnchor(std::uint64_t number);
   // The record is synced, and may be answered for. This does not sync.
   Status Note(std::uint64_t number);

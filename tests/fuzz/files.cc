@@ -96,7 +96,9 @@ Seeds JournalRecords() {
   writer.Attach(id, {});
   writer.Add(id, {paxos::PersistSeq{1}, {paxos::AcceptedRecord{}, paxos::ChosenMarkRecord{}}});
   writer.PutFile(id, "history", "bytes");
-  return {paxos::Encode(std::vector{writer.TakeRecord({}), writer.TakeRecord({})})};
+  std::string two = paxos::Encode(std::uint64_t{2});
+  for (int i = 0; i < 2; ++i) two += writer.TakeRecord({}).bytes;
+  return {two};
 }
 
 }  // namespace

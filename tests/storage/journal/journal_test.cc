@@ -513,7 +513,8 @@ TEST(JournalWriterTest, ANewGenerationHasTheNewestOfEachFile) {
   const detail::ShareId id{1};
   writer.Attach(id, {});
   for (const char* bytes : {"old", "new"}) writer.PutFile(id, "note", bytes);
-  EXPECT_EQ(writer.TakeRecord(detail::JournalWriter::Scope::kAll).shares[id].files["note"], "new");
+  const std::string bytes = writer.TakeRecord(detail::JournalWriter::Scope::kAll).bytes;
+  EXPECT_EQ(Decode<detail::JournalRecord>(bytes)->shares.at(id).files.at("note"), "new");
 }
 
 }  // namespace paxos::storage::journal_test
