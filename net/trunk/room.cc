@@ -48,13 +48,15 @@ bool Room::HasGrant(ChannelId id) const {
   return lines_[kLittle].granted.contains(id) || lines_[kMuch].granted.contains(id);
 }
 
-// A grant that is hardly used passes to the next in line.
+// A grant that is hardly used passes to the next in line. One that was asked for a slot may have
+// served for several.
 void Room::OnWritten(ChannelId id, std::size_t bytes, bool keeps_grants) {
   for (Line& line : lines_) {
     const auto grant = line.granted.find(id);
     if (grant == line.granted.end()) continue;
     const bool is_unused = bytes < std::min(grant->second, channels_.limits().turn_bytes) / 2;
-    if (is_unused) line.due_after = 0;
+    const std::size_t used = &line == &lines_[kMuch] ? bytes : 0;
+    line.due_after = is_unused ? 0 : std::max(line.due_after, kSentPerGranted * used);
     line.granted_bytes -= std::exchange(grant->second, 0);
     if (!keeps_grants) line.granted.erase(grant);
   }

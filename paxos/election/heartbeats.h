@@ -34,7 +34,7 @@ class Heartbeats {
     next_ = now + interval_;
     if (is_aligned_) next_ -= next_.time_since_epoch() % interval_;
     sent_.push_back(Sent{round, now, prefix});
-    const Duration memory = rest_ ? memory_ + detail::kRestMax : memory_;
+    const Duration memory = rest_ ? memory_ + detail::kCrowdedGraceMax : memory_;
     while (now - sent_.front().when > memory) sent_.pop_front();
     rest_.reset();
   }

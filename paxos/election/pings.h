@@ -28,7 +28,8 @@ namespace paxos::detail {
 // Both ends of a trunk rely on this, so it is part of the trunk's protocol.
 inline constexpr Duration kRestMax = std::chrono::seconds{1};
 
-inline constexpr Duration kCrowdedGraceMax = 3 * kRestMax;
+// A rest, and a round trip behind two trunks' buffers each way on a link of 3 Mbit/s.
+inline constexpr Duration kCrowdedGraceMax = 6 * kRestMax;
 
 enum class Pings : std::uint8_t { kHeard, kMissed, kCrowded };
 

@@ -85,6 +85,18 @@ TEST_F(RoomTest, ALineMovesOnATrunkThatStaysFull) {
   EXPECT_EQ(room_.Grant(), Channels{});
 }
 
+TEST_F(RoomTest, OnAFullTrunkAGrantCountsWithAllThatWasWrittenForIt) {
+  Write(1, 9 * kLarge);
+  for (const ChannelId id : Channels{2, 3}) EXPECT_FALSE(room_.Ask(id, kLarge));
+  room_.OnSent(4 * kLarge);
+  EXPECT_EQ(room_.Grant(), Channels{2});
+  Write(2, 3 * kLarge);
+  room_.OnSent(11 * kLarge);
+  EXPECT_EQ(room_.Grant(), Channels{});
+  room_.OnSent(kLarge);
+  EXPECT_EQ(room_.Grant(), Channels{3});
+}
+
 TEST_F(RoomTest, AReaderThatHangsStopsOnlyItsOwnChannel) {
   Write(1, channels_.limits().window_bytes);
   SendAll();

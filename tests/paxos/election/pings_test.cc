@@ -120,10 +120,10 @@ TEST_F(RestTest, AFollowersTimeoutBeginsAfterAWholeRest) {
   ExpectUsualTimeout();
 }
 
-TEST_F(RestTest, OnACrowdedTrunkAFollowersTimeoutBeginsAfterThreeRests) {
+TEST_F(RestTest, OnACrowdedTrunkAFollowersTimeoutBeginsAfterSixRests) {
   Follow();
   replica_->OnPings(now_, n2, Pings::kCrowded);
-  Wait(3s);
+  Wait(6s);
   ExpectUsualTimeout();
 }
 
