@@ -77,7 +77,9 @@ struct Connection::Frames final : StreamHandler,
     if (std::string* queue = stream->BeginSend())
       detail::AppendBatchFrames(items_type, items_group, items, queue);
     items.clear();
-    if (items.capacity() > 4 * std::size_t{paxos::detail::kBatchBytesMax}) items.shrink_to_fit();
+    // One client may have a channel to each of a thousand groups.
+    const std::size_t batches_kept = channel != nullptr ? 1 : 4;
+    if (items.capacity() > batches_kept * paxos::detail::kBatchBytesMax) items.shrink_to_fit();
     NoteMemory();
   }
 

@@ -73,7 +73,7 @@ void Channel::Flush() {
   is_backed_up_ = handle_->Write(queue_, std::exchange(wants_room_, false)) >= kLongQueueBytes;
   written_ += queue_.size();
   queue_.clear();
-  if (!is_backed_up_ && queue_.capacity() > 2 * kLongQueueBytes) queue_.shrink_to_fit();
+  if (queue_.capacity() > 2 * kLongQueueBytes) queue_.shrink_to_fit();
   if (is_backed_up_ && !stall_.is_set()) WatchForStall();
 }
 

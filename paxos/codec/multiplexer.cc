@@ -121,7 +121,7 @@ void Multiplexer::TakeTurn(Line& line, std::string* out) {
   channel.credit -= bytes;
   channel.sent += bytes;
   if (channel.sent >= channel.unsent()) channel.out.erase(0, std::exchange(channel.sent, 0));
-  if (channel.out.empty() && channel.out.capacity() > limits_.turn_bytes)
+  if (channel.out.capacity() > limits_.turn_bytes + 4 * channel.out.size())
     channel.out.shrink_to_fit();
   channel.is_in_line = false;
   LineUp(bulky_, id, channel);

@@ -10,8 +10,8 @@ constexpr std::size_t kQuestionOverheadBytes = 1024;
 constexpr std::size_t kQuestionBytesMax = std::size_t{64} << 20;
 constexpr std::size_t kQuestionBytesPerConnectionMax = kQuestionBytesMax / 8;
 constexpr std::size_t kQuestionsPerSliceMax = 1024;
-// A slice ends with the answer that reaches it.
-constexpr std::size_t kAnswerBytesPerSlice = std::size_t{1} << 20;
+// A slice ends with the answer that reaches it. Each group of a host may add so much to a trunk.
+constexpr std::size_t kAnswerBytesPerSlice = std::size_t{256} << 10;
 
 }  // namespace
 

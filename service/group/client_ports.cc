@@ -211,7 +211,7 @@ bool ClientPorts::HasRoom(ConnectionId connection) const {
   const auto* port = clients_.Find<Port>(connection);
   if (port == nullptr || !port->connection().is_open()) return false;
   const std::size_t waiting = port->connection().queued_bytes();
-  // On a full trunk, each group has one large answer at a time, and little ones still pass.
+  // On a full trunk, each group has one large answer at a time.
   const net::detail::Channel* const channel = port->connection().channel();
   if (channel != nullptr && channel->IsOverfull(waiting)) return false;
   return waiting < ClientConnectionOptions().write_bytes_max / 2;

@@ -278,8 +278,7 @@ class NarrowRun {
     const std::vector<HostView> before = views_;
     const os::Process& client = StartClient(&NarrowRun::AskAll);
     Await(kAskedFor, "the questions are not answered", [&] {
-      for (std::size_t i = 0; i < views_.size(); ++i)
-        JudgeGrowth(i, before[i], kAskedBytes * 5 / 8);
+      for (std::size_t i = 0; i < views_.size(); ++i) JudgeGrowth(i, before[i], kAskedBytes / 2);
       return client.status.has_value();
     });
     AwaitSuccess({}, "the questions are not answered", client);

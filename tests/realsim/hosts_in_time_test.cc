@@ -454,7 +454,7 @@ TEST(HostsInTimeTest, BulkAndAHungMachineHoldUpNoOtherGroup) {
 // A catch-up on both trunks of each pair of hosts, a burst of calls, and one of answers.
 TEST(HostsInTimeTest, ManyGroupsShareANarrowLink) {
   const Workloads narrow("test", {real::NarrowKind()});
-  for (const std::uint64_t seed : {1014U, 1005U, 1001U})
+  for (const std::uint64_t seed : {1014U, 5069U, 5041U})
     EXPECT_EQ(RunRecipe(narrow, {.workload = "narrow", .seed = seed}).what, "") << "seed " << seed;
 }
 
