@@ -133,7 +133,7 @@ void TcpTransport::NoteVoters() {
   std::set<NodeId> voters;
   for (const auto& [id, peer] : table_.peers)
     if (peer.listed && peer.listed->votes) voters.insert(id);
-  outbox_.spares().SetVoters(voters);
+  outbox_.SetVoters(voters);
 }
 
 void TcpTransport::SetPeerAddress(NodeId id, const Address& address) {
@@ -281,7 +281,7 @@ void TcpTransport::OnConfirmed(NodeId id, const Hello& theirs) {
   peer.late_warning.reset();
   peer.troubles.Forget();
   peer.failed_dials.Forget();
-  outbox_.spares().Reconsider();
+  outbox_.OnLinksChanged();
   table_.events->OnPeerLevels(id, theirs.levels);
   if (theirs.version && !table_.removed.contains(id)) table_.events->OnPeerVersion(*theirs.version);
   if (std::exchange(peer.is_up, true)) return;
@@ -315,7 +315,7 @@ void TcpTransport::OnLinkLost(NodeId id, const Status& why) {
   if (peer.is_up && peer.listed) refusals_.NoteTrouble(id, why.Annotate("the link ended"));
   peer.link.reset();
   peer.dialed_at.reset();
-  outbox_.spares().Reconsider();
+  outbox_.OnLinksChanged();
   BeginDialing(id);
   LinkDown(id);
   if (!peer.listed) table_.peers.erase(id);

@@ -94,6 +94,7 @@ struct ServiceOptions {
 
   // Servers that the quorum does not need get their entries up to this time later, and sync them
   // together (TcpTransportOptions::spare_delay). At most a quarter of a heartbeat interval is used.
+  // A Host that is short of CPU stretches it to several slots' time, at most half a second.
   Duration spare_delay = std::chrono::milliseconds{4};
 
   // ---- These are called on the service's loop, like a Callback, perhaps before Start returns.

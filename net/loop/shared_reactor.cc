@@ -31,6 +31,7 @@ constexpr Duration kShareOfPass = std::chrono::milliseconds{5};
 constexpr int kHandlersPerPassMax = 1024;
 // From a chosen slot to the next one there are five.
 constexpr int kSequelsMax = 8;
+constexpr int kWaitsInAverage = 64;
 
 struct Registration final : boost::asio::io_context::service {
   explicit Registration(boost::asio::io_context& io) : service(io) {}
@@ -98,11 +99,17 @@ class SharedReactor::Passes final : private Reactor::Turns {
 
   [[nodiscard]] boost::asio::io_context& io() { return reactor_.io(); }
 
+  [[nodiscard]] Duration usual_wait() const { return usual_wait_.load(std::memory_order_relaxed); }
+
   void AddTurn(std::shared_ptr<Tenant> tenant) {
     if (tenant->is_pinned_) has_pinned_ = true;
     if (tenant->is_preferred_)
       return preferred().Post([tenant = std::move(tenant)] { tenant->RunTurn(); });
-    SequelsOr(turns_).Post([this, tenant = std::move(tenant)] {
+    Inbox& line = SequelsOr(turns_);
+    const auto since =
+        &line == &turns_ && !has_pinned_ ? Stopwatch::now() : Stopwatch::time_point{};
+    line.Post([this, since, tenant = std::move(tenant)] {
+      if (since != Stopwatch::time_point{}) OnWaited(Stopwatch::now() - since);
       if (tenant->is_pinned_ && !reactor_.is_held_up())
         return reactor_.RunWithStandby([&tenant] { tenant->RunTurn(); });
       if (!has_pinned_ || tenant->is_pinned_)
@@ -144,6 +151,12 @@ class SharedReactor::Passes final : private Reactor::Turns {
     if (own_ != this || has_pinned_ || sequels_left_ == 0) return usual;
     --sequels_left_;
     return sequels_;
+  }
+  // One stall of the machine must not pass for a crowd.
+  void OnWaited(Duration wait) {
+    const Duration usual = usual_wait();
+    usual_wait_.store(usual + (std::min(wait, 2 * usual + kQuickWork) - usual) / kWaitsInAverage,
+                      std::memory_order_relaxed);
   }
   bool HasPinnedWork() { return !reactor_.is_held_up() && !pinned_.IsEmpty(); }
   Inbox& preferred() { return *reactor_.inbox(); }
@@ -209,6 +222,7 @@ class SharedReactor::Passes final : private Reactor::Turns {
   const std::shared_ptr<Slowness> of_all_ = std::make_shared<Slowness>();
   const std::shared_ptr<Slowness> beside_pinned_ =
       std::make_shared<Slowness>(kQuickTurnBesidePinned);
+  std::atomic<Duration> usual_wait_{};
   std::atomic<bool> has_pinned_ = false;
   std::atomic<bool> is_stopped_ = false;
   Reactor reactor_;
@@ -235,6 +249,8 @@ SharedReactor* SharedReactor::Of(boost::asio::io_context& io) {
   if (!boost::asio::has_service<Registration>(io)) return nullptr;
   return boost::asio::use_service<Registration>(io).reactor;
 }
+
+Duration SharedReactor::usual_wait() const { return passes_->usual_wait(); }
 
 void SharedReactor::AddTurn(std::shared_ptr<Tenant> tenant) { passes_->AddTurn(std::move(tenant)); }
 

@@ -111,6 +111,9 @@ class SharedReactor {
   // Like a pinned errand, for what is done before a tenant's first turn or after its last.
   void RunOnOwnThread(std::function<void()> work);
 
+  // How long the latest turns have waited behind others. 0 beside a pinned tenant.
+  [[nodiscard]] Duration usual_wait() const;
+
  private:
   class Passes;
   std::unique_ptr<Passes> passes_;

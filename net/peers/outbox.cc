@@ -1,5 +1,6 @@
 #include "net/peers/outbox.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <variant>
@@ -12,7 +13,8 @@ namespace {
 
 // To bundle more would save next to nothing, and could overflow the link's queue.
 constexpr std::size_t kHeldBytesMax = 256 * 1024;
-// Their timer also releases Accepts, which it should seldom do before their own timer.
+// With a stretched delay, a thousand groups may do so.
+constexpr std::size_t kLongHeldBytesMax = 16 * 1024;
 constexpr int kSpareDelaysOfACheck = 4;
 
 // False: it is dropped. Only a quorum has had to have room for an Accept.
@@ -32,6 +34,7 @@ Outbox::Outbox(Runtime& runtime, const TcpTransportOptions& options, const PeerT
     : options_(options),
       table_(table),
       stats_(stats),
+      reactor_(SharedReactor::Of(runtime.io())),
       spares_(options.spare_delay),
       hold_end_(runtime),
       checks_end_(runtime) {}
@@ -47,6 +50,7 @@ void Outbox::Send(const Envelope& envelope) {
   if (Channel* const channel = link.connection().channel();
       channel != nullptr && !TakeRoom(*channel, envelope.message))
     return Count(false);
+  if (reactor_ != nullptr) spares_.Stretch(reactor_->usual_wait());
   if (HoldAccept(link, envelope) || HoldReplyCheck(link, envelope)) return;
   SendHeld(link);
   const auto payload = [&](std::string* out) { encoder_.Append(envelope, out); };
@@ -63,6 +67,11 @@ void Outbox::OnReceived(const Envelope& envelope) {
     spares_.OnVote(Now(), envelope.from, vote->slot);
 }
 
+void Outbox::OnLinksChanged() {
+  spares_.Reconsider();
+  if (hold_end_.is_set()) hold_end_.SetAfter({}, [this] { SendAllHeld(); });
+}
+
 // ---- what waits -------------------------------------------------------------------------------
 
 bool Outbox::HoldAccept(PeerLink& link, const Envelope& envelope) {
@@ -71,12 +80,14 @@ bool Outbox::HoldAccept(PeerLink& link, const Envelope& envelope) {
   const Instant now = Now();
   spares_.OnProposal(*accept, envelope.durable);
   if (!spares_.OnAccept(now, envelope.to)) return false;
-  if (link.held_bytes() + EncodedSizeBound(*accept->entry) > kHeldBytesMax) return false;
+  const bool is_long = spares_.delay() > options_.spare_delay;
+  if (link.held_bytes() + EncodedSizeBound(*accept->entry) >
+      (is_long ? kLongHeldBytesMax : kHeldBytesMax))
+    return false;
   Hold(link, envelope);
   ++stats_.frames_held;
   if (!hold_end_.is_set())
-    hold_end_.Set(now + options_.spare_delay,
-                  [this, slot = accept->slot] { OnHeldForTooLong(slot); });
+    hold_end_.Set(now + spares_.delay(), [this, slot = accept->slot] { OnHeldForTooLong(slot); });
   return true;
 }
 
@@ -88,8 +99,10 @@ bool Outbox::HoldReplyCheck(PeerLink& link, const Envelope& envelope) {
   if (!is_of_replies || options_.spare_delay <= Duration{0} || link.held_bytes() > kHeldBytesMax)
     return false;
   Hold(link, envelope);
-  if (!checks_end_.is_set())
-    checks_end_.SetAfter(kSpareDelaysOfACheck * options_.spare_delay, [this] { SendAllHeld(); });
+  if (checks_end_.is_set()) return true;
+  checks_end_.SetAfter(kSpareDelaysOfACheck * options_.spare_delay, [this] {
+    if (!hold_end_.is_set()) SendAllHeld();
+  });
   return true;
 }
 

@@ -2,6 +2,7 @@
 // may wait (spare_peers.h), and so may the checksums of replies.
 #pragma once
 
+#include "net/loop/shared_reactor.h"
 #include "net/peers/envelope_encoder.h"
 #include "net/peers/peer_table.h"
 #include "net/peers/spare_peers.h"
@@ -18,7 +19,9 @@ class Outbox {
   void Send(const Envelope& envelope);
   // The votes that come back tell which voters the quorum needs.
   void OnReceived(const Envelope& envelope);
-  [[nodiscard]] SparePeers& spares() { return spares_; }
+  void SetVoters(const std::set<NodeId>& voters) { spares_.SetVoters(voters); }
+  // A link has come or gone, so the quorum may need other voters.
+  void OnLinksChanged();
 
  private:
   void Count(bool is_queued);
@@ -32,6 +35,7 @@ class Outbox {
   const TcpTransportOptions& options_;
   const PeerTable& table_;
   TcpTransportStats& stats_;
+  const SharedReactor* const reactor_;  // or null
   EnvelopeEncoder encoder_;
   SparePeers spares_;
   Timer hold_end_;

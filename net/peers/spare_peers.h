@@ -7,6 +7,10 @@
 //   trial: all get each Accept at once --(32 slots)--> those that voted first go on so, and the
 //     ^                                                others are spare
 //     '---- a second has passed, or Reconsider --------'
+//
+// On a host that is short of CPU, each group has few slots, and a visit to a group costs more than
+// its work. There the delay is *stretched* to the time of several slots, and trials are short and
+// rare.
 #pragma once
 
 #include <cstddef>
@@ -24,8 +28,12 @@ class SparePeers {
   static constexpr std::size_t kTrialSlots = 32;
   static constexpr Duration kTrialInterval = std::chrono::seconds{1};
 
-  // `delay` is the longest that an Accept waits. 0: no peer is ever spare.
+  // `delay` is the longest that an Accept waits, unless it is stretched. 0: no peer is ever spare.
   explicit SparePeers(Duration delay) : delay_(delay) {}
+
+  // `wait` is how long a turn waits for this node's reactor at present.
+  void Stretch(Duration wait);
+  [[nodiscard]] Duration delay() const { return stretched_; }
 
   // The voters other than this node. It begins a trial.
   void SetVoters(const std::set<NodeId>& voters);
@@ -53,12 +61,14 @@ class SparePeers {
   void EndTrial(Instant now);
 
   const Duration delay_;
+  Duration stretched_ = delay_;
   std::map<NodeId, Voter> voters_;
   std::size_t early_votes_ = 0;
   Slot newest_proposed_{};
   Slot not_on_disk_{};  // a slot that was proposed when the own disk was at `durable_`
   PersistSeq durable_{};
   std::size_t own_disk_late_ = 0;  // proposals of this trial at which it lacked a chosen slot
+  Instant first_vote_{};           // of this trial
   Instant next_trial_ = kNever;    // kNever: during one
 };
 

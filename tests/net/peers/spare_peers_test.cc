@@ -118,6 +118,48 @@ TEST_F(SparePeersTest, ALeaderWhoseOwnDiskIsSlowNeedsOneMorePeer) {
   EXPECT_EQ(spare_with({2, 3, 4, 5}, 8), Nodes{5});
 }
 
+TEST_F(SparePeersTest, TheDelayFollowsTheReactorsWaitWithinBounds) {
+  for (const auto& [wait, delay] :
+       {std::pair<Duration, Duration>{1ms, 64ms}, {1min, 500ms}, {200us, 4ms}}) {
+    spares_.Stretch(wait);
+    EXPECT_EQ(spares_.delay(), delay);
+  }
+  SparePeers none(0ms);
+  none.Stretch(1ms);
+  EXPECT_EQ(none.delay(), 0ms);
+}
+
+TEST_F(SparePeersTest, OnABusyHostTrialsAreShortAndRare) {
+  spares_.Stretch(2ms);
+  for (int slot = 0; slot < 3; ++slot, now_ += 20ms) {
+    EXPECT_EQ(Spare(), Nodes{});
+    Vote({2, 3}, 1);
+  }
+  EXPECT_TRUE(spares_.OnAccept(now_, NodeId{3}));
+  now_ += 5s;
+  EXPECT_EQ(Spare(), Nodes{3});
+  now_ += 2s;
+  EXPECT_EQ(Spare(), Nodes{});
+}
+
+TEST_F(SparePeersTest, OnABusyHostASpareThatVotesFirstTwiceInARowBeginsATrial) {
+  spares_.Stretch(2ms);
+  Vote({2, 3});
+  for (const Nodes& order : {Nodes{3, 2}, Nodes{2, 3}, Nodes{3}}) Vote(order, 1);
+  EXPECT_EQ(Spare(), Nodes{3});
+  Vote({3}, 1);
+  EXPECT_EQ(Spare(), Nodes{});
+}
+
+TEST_F(SparePeersTest, TheNextTrialComesWithinASecondOfTheEndOfALoad) {
+  spares_.Stretch(1s);
+  Vote({2, 3});
+  spares_.Stretch({});
+  EXPECT_EQ(Spare(), Nodes{3});
+  now_ += 1s;
+  EXPECT_EQ(Spare(), Nodes{});
+}
+
 TEST_F(SparePeersTest, NewVotersBeginATrial) {
   Vote({2, 3});
   SetVoters({3, 4});
