@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <deque>
 #include <filesystem>
@@ -24,8 +25,8 @@ TEST(WakeTimerTest, ManyShareOneDescriptorAndOnlyThoseThatAreDueFire) {
   EXPECT_EQ(open_files(), before);
 
   const Instant now = Now();
-  for (auto& timer : timers) timer.Set(now + milliseconds{1});
-  timers[0].Set(now + milliseconds{5});
+  for (auto& timer : timers) timer.Set(now + std::chrono::milliseconds{1});
+  timers[0].Set(now + std::chrono::milliseconds{5});
   timers[1].Set(now + std::chrono::hours{1});
   timers[2].Set(kNever);
   timers.pop_back();
@@ -34,8 +35,9 @@ TEST(WakeTimerTest, ManyShareOneDescriptorAndOnlyThoseThatAreDueFire) {
   timers[3].Set(timers[3].when());
   while (!timers[3].has_fired()) io.run_one();
   timers.clear();
-  io.run();  // runs out of work
-  EXPECT_EQ(woken, (std::vector{3, 0, 3}));
+  io.run();                  // runs out of work
+  std::ranges::sort(woken);  // a late loop finds two due at once
+  EXPECT_EQ(woken, (std::vector{0, 3, 3}));
 }
 
 }  // namespace paxos::net::wake_timer_test
