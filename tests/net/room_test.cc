@@ -92,6 +92,7 @@ TEST_F(RoomTest, OnAFullTrunkAGrantCountsWithAllThatWasWrittenForIt) {
   EXPECT_EQ(room_.Grant(), Channels{2});
   Write(2, 3 * kLarge);
   room_.OnSent(11 * kLarge);
+  for (int tick = 0; tick < 2; ++tick) room_.OnTick();
   EXPECT_EQ(room_.Grant(), Channels{});
   room_.OnSent(kLarge);
   EXPECT_EQ(room_.Grant(), Channels{3});
