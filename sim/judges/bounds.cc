@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/election/pings.h"
 #include "sim/judges/census.h"
 #include "sim/judges/violation.h"
 
@@ -67,8 +68,10 @@ Bounds::Bounds(std::size_t nodes, const ReplicaOptions& options) : options_(opti
   };
 }
 
+// A leader that rests counts an ack for as long as a crowded trunk may delay it.
 void Bounds::AllowRests(Duration rest_max) {
-  limits_.at("beats") += 1 + static_cast<std::uint64_t>(rest_max / options_.heartbeat_interval);
+  const Duration longer = rest_max * (paxos::detail::kCrowdedGraceMax / paxos::detail::kRestMax);
+  limits_.at("beats") += 1 + static_cast<std::uint64_t>(longer / options_.heartbeat_interval);
 }
 
 void Bounds::OnTurnEnd(NodeId id, const Node& node) {
