@@ -1,6 +1,5 @@
 #include "net/peers/outbox.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 #include <variant>
